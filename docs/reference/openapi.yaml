@@ -3880,7 +3880,7 @@ components:
             properties:
               link: {type: string, description: the link's name}
               counts: {type: object, additionalProperties: {type: integer}, description: "as in `/v1/policy/differences`"}
-              differences: {type: array, items: {type: object, additionalProperties: {}}, description: likewise}
+              differences: {type: array, items: {$ref: "#/components/schemas/NameDifference"}, description: "up to 1,000 of each section"}
         news:
           description: the decisions that this bridge did not know
           type: array
@@ -4050,20 +4050,23 @@ components:
               differences:
                 description: up to 1,000 of each section
                 type: array
-                items:
-                  type: object
-                  required: [kind, direction, function, before, after, rule_before, rule_after]
-                  properties:
-                    kind: {type: string, enum: [appear, vanish, rename, alter], description: what happens}
-                    section: {type: string, enum: [topics, services], description: absent for functions}
-                    direction: {type: string, enum: [export, import], description: the direction}
-                    function: {type: string, description: the name before policy}
-                    version: {type: string, description: the function's version before policy; absent for topics and services}
-                    before: {type: [string, "null"], description: the old result}
-                    after: {type: [string, "null"], description: the new result}
-                    rule_before: {type: [string, "null"], description: the old rule}
-                    rule_after: {type: [string, "null"], description: the new rule}
-                    at: {type: string, format: date-time, description: "when it takes effect, if that is later"}
+                items: {$ref: "#/components/schemas/NameDifference"}
+
+    NameDifference:
+      description: What a change does to one name.
+      type: object
+      required: [kind, direction, function, before, after, rule_before, rule_after]
+      properties:
+        kind: {type: string, enum: [appear, vanish, rename, alter], description: what happens}
+        section: {type: string, enum: [topics, services], description: absent for functions}
+        direction: {type: string, enum: [export, import], description: the direction}
+        function: {type: string, description: the name before policy}
+        version: {type: string, description: the function's version before policy; absent for topics and services}
+        before: {type: [string, "null"], description: the old result}
+        after: {type: [string, "null"], description: the new result}
+        rule_before: {type: [string, "null"], description: the old rule}
+        rule_after: {type: [string, "null"], description: the new rule}
+        at: {type: string, format: date-time, description: "when it takes effect, if that is later"}
 
     PolicyStats:
       description: How often each rule has decided.

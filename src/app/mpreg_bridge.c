@@ -358,6 +358,7 @@ open_and_run(struct daemon *daemon, const struct config_bridge *config, const ch
     admin_monitor_free(&admin.monitor);
     bridge_free(admin.bridge);
     admin_blocks_end(&admin.blocks);
+    admin_unshares_end(&admin.unshares);
     policy_store_free(admin.policies);
     bridge_settings_end(&settings);
     return code;

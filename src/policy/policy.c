@@ -14,6 +14,7 @@
 #include "base/map.h"
 #include "policy/pattern.h"
 #include "policy/policy_index.h"
+#include "policy/policy_overlay.h"
 #include "policy/policy_rules.h"
 
 struct compiler {
@@ -527,6 +528,8 @@ policy_unref(struct policy *policy)
     }
     struct mem *mem = policy->arena.mem;
     arena_destroy(&policy->arena);
+    policy_unref(policy->base);
+    policy_overlay_unref(policy->overlay);
     mem_give(mem, policy, sizeof(*policy));
 }
 

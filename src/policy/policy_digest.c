@@ -3,6 +3,7 @@
 #include "policy/policy_digest.h"
 
 #include "base/hash.h"
+#include "policy/policy_overlay.h"
 #include "policy/policy_rules.h"
 
 static uint64_t
@@ -22,7 +23,8 @@ policy_digest_names(const struct policy *section, enum policy_direction directio
 {
     const struct advertisement routed = { .origin = path->items[0], .path = *path };
     uint64_t accepted = 0;
-    uint64_t rejected = 0; /* by the rules so far, which narrow each later one */
+    /* By the stored unshares and the rules so far, which narrow each later rule. */
+    uint64_t rejected = section == NULL ? 0 : policy_overlay_digest(section, direction);
     for (uint32_t i = 0; section != NULL && i < section->rules[direction].count; i++) {
         const struct policy_rule *rule = section->rules[direction].items[i];
         if (rule->more != NULL &&

@@ -8,6 +8,7 @@
 #include "policy/policy.h"
 #include "policy/policy_class_rule.h"
 #include "policy/policy_index.h"
+#include "policy/policy_overlay.h"
 #include "policy/policy_rules.h"
 #include "policy/policy_spelling.h"
 
@@ -18,6 +19,7 @@
 #define REASON_MEMORY    SPAN("no memory to judge it")
 #define REASON_TOO_LONG  SPAN("the rule would make a name or id that is too long")
 #define REASON_RESERVED  SPAN("the name is reserved for servers and bridges")
+#define REASON_UNSHARED  SPAN("an operator has unshared it")
 #define REASON_NAMESPACE SPAN("the service would lack a name or a namespace")
 
 static bool
@@ -428,6 +430,13 @@ policy_evaluate(const struct policy *policy, enum policy_direction direction,
         verdict->reason = REASON_MALFORMED;
         return POLICY_EVALUATED;
     }
+    const struct span unshare =
+        policy->overlay == NULL ? SPAN_NONE : policy_overlay_find(policy, direction, advertisement);
+    if (unshare.size > 0) {
+        verdict->rule_id = unshare;
+        verdict->reason = REASON_UNSHARED;
+        return POLICY_EVALUATED;
+    }
     bool is_qualified;
     const uint32_t index = decide(&search, direction, advertisement, at, &is_qualified);
     if (index == POLICY_NO_RULE) {
@@ -526,7 +535,8 @@ policy_rule_admits_path(const struct policy *section, enum policy_direction dire
     const struct advertisement routed = advertisement_of((struct policy_item){ .path = path });
     bool admits = compiled->action == POLICY_ACCEPT &&
                   transit_matches(compiled, direction, &routed) &&
-                  policy_terms_match(policy_rule_terms(compiled), &routed);
+                  policy_terms_match(policy_rule_terms(compiled), &routed) &&
+                  policy_overlay_find(section, direction, &routed).size == 0;
     for (uint32_t i = 0; i < rule && admits; i++) {
         admits = !rejects_path(section->rules[direction].items[i], &routed);
     }

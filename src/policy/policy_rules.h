@@ -131,6 +131,9 @@ struct policy {
     struct policy_settings settings;
     const struct wall *changes; /* when a rule begins or ceases to be valid, in no order */
     uint32_t change_count;
+    /* Both are held, or both are NULL. With them, most members borrow from `base` (policy_overlay.h). */
+    struct policy *base;
+    struct policy_overlay *overlay;
 };
 
 /* Whether a link and a cluster can carry this name, tag or resource. */

@@ -3,25 +3,45 @@
 #include "policy/policy_unshared.h"
 
 #include "policy/pattern_search.h"
+#include "policy/policy_overlay.h"
 #include "policy/policy_rules.h"
 
-/* `pattern` NULL: all names. */
-static bool
-suspends(const struct policy_rule *earlier, const struct pattern *pattern, struct mem *mem)
+bool
+policy_id_is_of_stored_unshare(struct span id)
+{
+    if (!span_starts_with(id, SPAN(POLICY_UNSHARED_PREFIX)) ||
+        id.size <= strlen(POLICY_UNSHARED_PREFIX) + POLICY_UNSHARED_DIGITS) {
+        return false;
+    }
+    const size_t start = id.size - POLICY_UNSHARED_DIGITS;
+    bool is_stored = id.data[start - 1] == '.';
+    for (size_t i = start; is_stored && i < id.size; i++) {
+        is_stored = memchr("0123456789abcdef", id.data[i], 16) != NULL;
+    }
+    return is_stored;
+}
+
+bool
+policy_unshared_includes(
+    const struct pattern *unshared, const struct pattern *pattern, struct mem *mem)
 {
     struct span witness;
     struct arena arena;
-    if (earlier->action != POLICY_REJECT || earlier->more != NULL ||
-        earlier->functions.count != 1 || earlier->function_ids.count > 0 ||
-        !span_starts_with(earlier->id, SPAN(POLICY_UNSHARED_PREFIX))) {
-        return false;
-    }
     arena_init(&arena, mem);
-    bool includes = pattern == NULL ? pattern_is_catch_all(earlier->functions.items)
-                                    : pattern_find_outside(earlier->functions.items, 1, pattern,
-                                          &arena, &witness) == PATTERN_NOWHERE;
+    bool includes = pattern == NULL ? pattern_is_catch_all(unshared)
+                                    : pattern_find_outside(unshared, 1, pattern, &arena,
+                                          &witness) == PATTERN_NOWHERE;
     arena_destroy(&arena);
     return includes;
+}
+
+static bool
+suspends(const struct policy_rule *earlier, const struct pattern *pattern, struct mem *mem)
+{
+    return earlier->action == POLICY_REJECT && earlier->more == NULL &&
+           earlier->functions.count == 1 && earlier->function_ids.count == 0 &&
+           span_starts_with(earlier->id, SPAN(POLICY_UNSHARED_PREFIX)) &&
+           policy_unshared_includes(earlier->functions.items, pattern, mem);
 }
 
 bool
@@ -31,10 +51,10 @@ policy_rule_is_suspended(
     const struct policy_patterns *names = &section->rules[direction].items[rule]->functions;
     bool is_suspended = true;
     for (uint32_t k = 0; is_suspended && (k == 0 || k < names->count); k++) {
-        is_suspended = false;
+        const struct pattern *pattern = names->count == 0 ? NULL : &names->items[k];
+        is_suspended = policy_overlay_includes(section, direction, pattern, mem);
         for (uint32_t i = 0; !is_suspended && i < rule; i++) {
-            is_suspended = suspends(section->rules[direction].items[i],
-                names->count == 0 ? NULL : &names->items[k], mem);
+            is_suspended = suspends(section->rules[direction].items[i], pattern, mem);
         }
     }
     return is_suspended;

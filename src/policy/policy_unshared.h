@@ -3,10 +3,16 @@
 #ifndef POLICY_POLICY_UNSHARED_H
 #define POLICY_POLICY_UNSHARED_H
 
+#include "policy/pattern.h"
 #include "policy/policy.h"
 
 /* The start of the id of a rejecting rule that `unshare` has written, and `share` may remove. */
 #define POLICY_UNSHARED_PREFIX "unshared-"
+
+/* The id of a stored unshare has that start too, and ends with a dot and this many hexadecimal digits. */
+#define POLICY_UNSHARED_DIGITS 12u
+
+bool policy_id_is_of_stored_unshare(struct span id);
 
 static inline bool
 policy_rule_is_unshared(const struct policy_rule_source *rule)
@@ -15,7 +21,11 @@ policy_rule_is_unshared(const struct policy_rule_source *rule)
            span_starts_with(rule->id, SPAN(POLICY_UNSHARED_PREFIX));
 }
 
-/* Whether each pattern of a rule lies inside an earlier such rule, so that it decides nothing. */
+/* Whether an unshared pattern has all names of `pattern`. NULL stands for all names. */
+bool policy_unshared_includes(
+    const struct pattern *unshared, const struct pattern *pattern, struct mem *mem);
+
+/* Whether each pattern of a rule lies inside an earlier such rule or a stored unshare, so that it decides nothing. */
 bool policy_rule_is_suspended(
     const struct policy *section, enum policy_direction direction, uint32_t rule, struct mem *mem);
 

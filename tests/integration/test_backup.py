@@ -53,18 +53,29 @@ class BackupOfState(BackupCase):
         self.assertIn("disable", new.ctl("audit"))
         new.ctl("audit verify")
 
-    def test_a_later_block_is_named_before_and_after_it_is_lost(self):
+    def test_later_blocks_stay(self):
         self.us.start().ctl("backup ../backup")
         self.us.ctl("link disable eu")
+        self.us.ctl("link disable ap --all --force")
         self.assertIn("stop it first", self.us.ctl("restore ../backup --force", 1))
         self.us.kill()
         before = self.us.files()
-        self.assertIn("would be lost: eu", self.us.ctl("restore ../backup", 1))
+        self.assertIn("would be lost: none", self.us.ctl("restore ../backup", 1))
         self.assertEqual(self.us.files(), before)
-        self.assertEqual(list(self.us.json("restore ../backup --force", 2)["lost_blocks"]), ["eu"])
+        self.assertEqual(sorted(self.us.json("restore ../backup --force")["blocks"]), ["ap", "eu"])
         self.assertEqual(self.us.files()["state/state.db.~1~"], before["state/state.db"])
         self.assertEqual(self.us.json("restore ../backup")["changed"], [])
-        self.assertNotEqual(self.us.start().link("eu")["state"], "disabled")
+        self.assertEqual(self.us.start().link("eu")["state"], "disabled")
+        self.assertEqual(list(self.us.get_json("/v1/partners")["blocks"]), ["ap"])
+
+    def test_a_later_block_in_a_file_becomes_a_stored_one(self):
+        self.us.start().ctl("backup ../backup")
+        self.us.stop()
+        self.world.write("us-1/bridge.yaml", self.us.read("bridge.yaml").replace("{name: eu,", "{name: eu, enabled: false,"))
+        self.us.ctl("restore ../backup --force")
+        self.assertEqual(self.us.start().link("eu")["state"], "disabled")
+        self.us.ctl("link enable eu")
+        self.assertNotEqual(self.us.link("eu")["state"], "disabled")
 
     def test_a_block_in_a_file_counts_as_a_stored_one_does(self):
         self.world.write("us-1/peers/ap.yaml", "name: ap\nfederation: ap\naccept: true\nca_file: ../authority/ca.pem\n")
@@ -98,15 +109,15 @@ class BackupOfState(BackupCase):
         self.us.start().ctl("backup ../backup")
         self.us.ctl("link disable eu")
         self.us.append("us-eu.yaml", "# later\n")
-        said = self.us.ctl("restore ../backup --dry-run", 2)
-        self.assertRegex(said, r"(?s)Would write us-eu.yaml\n.*\n-# later\n.*Blocks that would be lost: eu\n")
+        said = self.us.ctl("restore ../backup --dry-run")
+        self.assertRegex(said, r"(?s)Would write us-eu.yaml\n.*\n-# later\n")
         self.us.kill()
         self.us.append("bridge.yaml", "damaged: [\n")
         before = self.us.files()
-        plan = self.us.json("restore ../backup --dry-run --force", 2)
-        self.assertEqual((plan["bridge"], list(plan["lost_blocks"])), ("us-1", ["eu"]))
+        plan = self.us.json("restore ../backup --dry-run --force")
+        self.assertEqual((plan["bridge"], list(plan["lost_blocks"])), ("us-1", []))
         self.assertEqual(self.us.files(), before)
-        self.assertEqual(self.us.json("restore ../backup --force", 2)["changed"], plan["changed"])
+        self.assertEqual(self.us.json("restore ../backup --force")["changed"], plan["changed"])
 
     def test_a_dry_run_makes_no_folder(self):
         self.us.ctl("backup ../backup")
@@ -145,7 +156,7 @@ class BackupOfState(BackupCase):
         os.remove(self.us.path("state/state.db-wal"))
         Path(self.us.path("state/state.db")).write_bytes(b"x" * 8192)
         self.assertIn("is damaged", self.us.ctl("backup ../second", 1))
-        self.assertIn("blocks here are unknown", self.us.ctl("restore ../backup --force"))
+        self.assertIn("blocks and unshares here are unknown", self.us.ctl("restore ../backup --force"))
         self.us.start()
 
 

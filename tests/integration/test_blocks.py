@@ -361,11 +361,11 @@ class Blocks(BlocksCase):
         self.assertRegex(second.text(), r"(?s)blocks\.unconfirmed silent=us-1.*link\.up")
         self.assertIn("may be incomplete: no answer since the start from us-1", second.ctl("status"))
 
-    def test_restore_names_the_lost_block_of_a_removed_partner(self):
+    def test_restore_keeps_the_block_of_a_removed_partner(self):
         self.us.ctl("backup ../before")
         self.us.ctl("peer remove eu --all")
         self.us.kill()
-        self.assertIn("Links that are enabled again: eu\n", self.us.ctl("restore ../before --force", 2))
+        self.assertIn("Disabled links: eu\nLinks that are enabled again: none\n", self.us.ctl("restore ../before --force"))
 
     def test_an_unknown_name_blocks_nothing_while_a_sibling_is_down(self):
         self.start_second().kill()

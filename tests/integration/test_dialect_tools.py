@@ -158,7 +158,7 @@ class RunningBridgeTest(HostsCase):
         await_exports("orders.list", "add")
         self.assertIn("unshare eu --import add\n", eu.ctl("unshare us --export app.add --yes"))
         await_exports("orders.list")
-        self.assertIn("until you share app.add", eu.ctl("share us --export add --yes", 1))
+        self.assertIn("until you share --export app.add", eu.ctl("share us --export add --yes", 1))
         path = pathlib.Path(eu.path("peers/us.d/policy.yaml"))
         rules = path.read_text(encoding="utf-8")
         for claim, code in (("always", 1), ("never", 0)):

@@ -106,7 +106,8 @@ class PolicyShowTest(HostsCase):
 
     def test_a_version_lists_the_keys_that_it_has_changed(self):
         self.start(POLICY)
-        self.us.ctl("unshare eu --export math.add --yes")
+        self.us.ctl("unshare eu --export math.add --files-only")
+        self.us.ctl("reload")
         number = self.us.get_json("/v1/policy")["version"]
         (group,) = self.us.get_json(f"/v1/policy/versions?changes={number}")["versions"][0]["keys"]
         self.assertEqual([(one["key"], one["before"]) for one in group["changes"]], [("export.rules[unshared-math-add]", None)])

@@ -162,7 +162,6 @@ class ShareTest(HostsCase):
         eu.ctl("share us --export stock.count")
         eu.ctl("policy rollback")
         refused("share us --export price.get", "rolled back policy")
-        refused("unshare us --export price.get --dry-run", "rolled back policy")
         eu.ctl("policy reload")
 
         self.assertEqual(self.answer(b"\n"), 1)
@@ -195,14 +194,16 @@ class ShareTest(HostsCase):
         _, eu = self.link()
         eu.ctl("unshare us --export 'orders.*' --export-topic 'orders.*' --yes")
         before = eu.read(POLICY)
-        for options in ("--export 'orders.*' --cache 5s", "--export orders.get --cache 5s", "--export '**' --cache 5s",
+        for options in ("--export 'orders.*' --cache 5s", "--export orders.get --cache 5s",
                         "--export-topic 'orders.*' --keep 1h", "--export-topic orders.new --replies"):
-            self.assertIn("until you share orders.*", eu.ctl(f"share us {options} --yes", 1))
+            self.assertIn("until you share --export", eu.ctl(f"share us {options} --yes", 1))
         self.assertEqual((eu.read(POLICY), listed(eu, "us", "exported")), (before, set()))
+        self.assertIn("until you share --export 'orders.*'", eu.ctl("share us --export '**' --cache 5s"))
+        self.assertEqual(listed(eu, "us", "exported"), set())
 
     def test_share_asks_before_it_lifts_an_unshare_with_a_reason(self):
         _, eu = self.link()
-        eu.ctl("unshare us --export orders.delete --yes")
+        eu.ctl("unshare us --export orders.delete --files-only")
         self.world.write(f"eu-1/{POLICY}", eu.read(POLICY).replace("id: unshared-orders-delete", "id: unshared-orders-delete\n      reason: audit"))
         eu.ctl("reload")
         self.assertEqual(self.answer(b"\n", verb="share"), 1)

@@ -336,12 +336,12 @@ class FilesTest(HostsCase):
         text = self.edit(WILD, "unshare eu --export orders.get")
         self.assertNotIn("unshared", self.us.ctl("share eu --export 'orders.*' --export orders.get --files-only"))
         self.file.write_text(HEAD + text.replace("reject", "reject, reason: legal"))
-        self.assertRegex(self.us.ctl("share eu --export orders.get --files-only"), "stopped by rule 'unshared-orders-get' .*: legal")
+        self.assertRegex(self.us.ctl("share eu --export orders.get --files-only --yes"), "stopped by rule 'unshared-orders-get' .*: legal")
         self.edit(WILD.replace("'}", "', version: '>=2.0.0'}"), "unshare eu --export 'orders.*'")
         for _ in range(2):
             self.assertRegex(self.us.ctl("share eu --export orders.get --files-only"), "(?s)only if it meets.*outside the conditions")
         self.assertEqual(self.action("orders.get version=1.0.0"), "reject")
-        self.assertIn("more will cross once 'unshared-orders' is undone", self.us.ctl("share eu --export 'orders.**' --files-only"))
+        self.assertIn("more will cross once 'unshared-orders' is undone", self.us.ctl("share eu --export 'orders.**' --files-only --yes"))
 
     def test_the_last_ten_texts_stay_as_numbered_copies(self):
         target = self.folder.parent / "outside.yaml"

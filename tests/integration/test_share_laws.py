@@ -88,7 +88,7 @@ class LawsTest(SiblingsCase):
 
     def check_messages(self, options, stopped):
         """`stopped`: (kind, name, the name on the link) of all that the options cover."""
-        for verb, change in (("unshare", "vanish"), ("share", "appear"))[:2 if stopped else 1]:
+        for verb, change in (("unshare", "vanish"), ("share", "appear")):
             said = self.us.json(f"{verb} eu {options} --yes")["changes"]
             self.assertEqual({(one["change"], one["kind"], one["name"], one["as"]) for one in said}, {(change, *one) for one in stopped}, f"{verb} {options}")
 

@@ -25,6 +25,11 @@ def still_shared(*hosts):
     return [one["cause"] for host in hosts for one in findings(host) if one["id"] == "still-shared"]
 
 
+def unshare_in_file(host, name):
+    host.ctl(f"unshare eu --export {name} --files-only")
+    host.ctl("reload")
+
+
 class SiblingsCase(HostsCase):
     def setUp(self):
         super().setUp()
@@ -55,8 +60,10 @@ class SiblingsTest(SiblingsCase):
             await_that("the sibling exports it", lambda host=host: exported(host) == {"math.add", "text.upper"})
 
         self.sshd.admit(third)
-        self.assertIn("Sibling us-2 lacks the files: ssh cannot log in", us.ctl("unshare eu --export text.upper --yes --all", 2))
-        self.assertEqual([exported(host) for host in (us, second, third)], [{"math.add"}, {"math.add", "text.upper"}, {"math.add"}])
+        us.ctl("unshare eu --export text.upper --yes --all")
+        self.assertEqual([exported(host) for host in (us, second, third)], [{"math.add"}] * 3)
+        unshare_in_file(us, "text.upper")
+        self.assertIn("Sibling us-2 lacks the files: ssh cannot log in", us.ctl("share eu --export stock.count --all", 2))
         self.assertEqual({one["bridge"]: one["result"] for one in us.json("sync", 1)["siblings"]}, {"us-2": "failed", "us-3": "done"})
         self.sshd.admit(second, third)
         us.ctl(printed_commands("tasks/second-bridge.md", "Keep them alike")[0][1].removeprefix("mpregctl "))
@@ -73,6 +80,7 @@ class SiblingsTest(SiblingsCase):
         us.ctl("sync us-3")
         self.assertRegex(us.ctl("sync us-2 --force", 1), "guard.*--files-only.*reload --force on us-2")
         us.ctl("sync us-2 --force --files-only")
+        second.ctl("reload --force")
         us.ctl("unshare eu --export 'math.*' --yes --force --all")
         self.assertEqual([exported(host) for host in (us, second, third)], [set()] * 3)
 
@@ -155,35 +163,16 @@ class SiblingsTest(SiblingsCase):
 
 
 class EmergencyTest(SiblingsCase):
-    def test_an_unshare_that_changes_only_a_sibling_silences_what_that_has_carried(self):
-        def silenced():
-            return [one["name"] for one in us.get_json("/v1/silences")["silences"]]
-
+    def test_a_sibling_that_lacks_the_rule_of_an_unshare_raises_an_alert(self):
         us, (second,) = self.us, self.add_siblings("us-2")
-        us.ctl("unshare eu --export math.add --yes")
-        self.assertEqual(silenced(), [])
-        await_that("us-2 carries a call", lambda: self.eu.node.call("us.math.add", 1, 2) == 3)
-        await_that("the call is stored", lambda: second.get_json("/v1/usage?since=1h")["functions"])
-        self.assertIn("math.add: 1 call", us.ctl("unshare eu --export math.add --yes --all"))
-        self.assertEqual(silenced(), ["math.add"])
-
-    def test_a_sibling_that_still_shares_is_named_first_and_raises_an_alert(self):
-        us, (second,) = self.us, self.add_siblings("us-2")
-        us.ctl("share eu --export text.upper")
-        self.assertNotIn("Sibling", us.ctl("unshare eu --export text.upper --yes"))
-        self.assertEqual(still_shared(us, second), [])
-        self.assertRegex(us.ctl("unshare eu --export math.add --yes"), "^Sibling us-2 still has rules that share this")
+        unshare_in_file(us, "math.add")
         self.assertEqual({one["bridge"]: [row["name"] for row in one["names"]] for one in us.json("share eu --all")["bridges"]}, {"us-1": [], "us-2": ["math.add"]})
         self.assertEqual(["unshared-math-add" in part for part in us.ctl("policy show --all").split("On us-2:")], [True, False])
-        second.stop()
-        self.sshd.admit()
-        self.assertRegex(us.ctl("unshare eu --export math.add --yes --all --ssh false", 2), "(?s)^Sibling us-2 cannot be asked.*Was not exported.*on this bridge")
-        second.start()
         await_that("both report it", lambda: still_shared(us, second))
         self.assertIn("us-2 still has rules that export the functions math.add to eu, which us-1 has unshared", second.ctl("doctor", 1))
         await_that("both verdicts name us-2", lambda: all("The fault is in our bridge us-2:" in one.get_json("/v1/findings")["verdict"]["text"] for one in (us, second)))
         await_that("the alert fires", lambda: [one for one in second.get_json("/v1/alerts")["alerts"] if (one["rule"], one["state"]) == ("still-shared", "firing")])
-        us.ctl("unshare eu --export math.sub --yes")
+        unshare_in_file(us, "math.sub")
         await_that("it names both", lambda: "functions math.add, functions math.sub to eu" in "".join(still_shared(second)))
         self.sshd.admit(second)
         us.ctl("sync")
@@ -194,7 +183,7 @@ class EmergencyTest(SiblingsCase):
             return not all("partners" in one for one in host.get_json("/v1/siblings?fresh=1")["bridges"])
 
         us, (second,) = self.us, self.add_siblings("us-2")
-        us.ctl("unshare eu --export math.add --yes")
+        unshare_in_file(us, "math.add")
         await_that("both report it", lambda: still_shared(us) and still_shared(second))
         us.stop()
         await_that("us-1 is missed", lambda: misses_sibling(second))
@@ -211,16 +200,8 @@ class EmergencyTest(SiblingsCase):
         second.start()
         await_that("us-2 reports it again", lambda: still_shared(second))
         us.stop()
-        second.ctl("unshare eu --export math.add --yes")
+        second.ctl("unshare eu --export math.add --yes", 2)
         self.assertEqual(still_shared(second), [])
-
-    def test_a_sibling_is_not_said_to_share_a_function_that_fails_its_conditions(self):
-        us = self.us
-        replace(us, POLICY, "function: 'math.*'", "tags: {any: [absent]}")
-        us.ctl("reload")
-        second, = self.add_siblings("us-2")
-        self.assertEqual(exported(second), set())
-        self.assertRegex(us.ctl("unshare eu --export math.add --yes"), "^Sibling us-2 still has rules that share this")
 
     def test_all_works_from_any_bridge_and_without_the_variables_of_the_service(self):
         us, (second,) = self.us, self.add_siblings("us-2")
@@ -249,22 +230,13 @@ class EmergencyTest(SiblingsCase):
         self.assertEqual([exported(us), exported(second)], [{"text.upper"}] * 2)
         us.append(other, "export: [\n")
         os.rename(us.path("us-1.key"), us.path("away"))
-        self.assertIn("mpregctl link disable ap", us.ctl("unshare ap --export math.add --yes", 1))
-        self.assertRegex(us.ctl("unshare eu --export text.upper --yes --all"), "(?s)applied this policy alone.*until a reload reads the edited file")
+        self.assertIn("the policy file is not changed", us.ctl("unshare eu --export text.upper --yes --all"))
         self.assertEqual([exported(us), exported(second)], [set()] * 2)
         os.rename(us.path("away"), us.path("us-1.key"))
         self.world.write(f"us-1/{other}", good)
         us.ctl("reload")
         us.ctl("share eu --export math.add --all")
         self.assertEqual([exported(us), exported(second)], [{"math.add"}] * 2)
-
-    def test_a_new_comment_is_a_draft_only_beside_another_draft(self):
-        us = self.us
-        us.append(POLICY, "# one\n")
-        self.assertIn("The bridge has reloaded", us.ctl("unshare eu --export math.sub --yes"))
-        us.append(POLICY, "# two\n")
-        us.append("bridge.yaml", "breaker: {failures: 7}\n")
-        self.assertIn("other changes", us.ctl("unshare eu --export math.add --yes", 1))
 
     def test_unshare_reaches_the_sibling_of_a_frozen_bridge(self):
         us, (second,) = self.us, self.add_siblings("us-2")
@@ -276,39 +248,7 @@ class EmergencyTest(SiblingsCase):
         self.assertIn("The bridge does not answer", said)
         self.assertNotIn("may still share", said)
         self.assertEqual(exported(second), set())
-        us.ctl("reload")
-        self.assertEqual(exported(us), set())
-
-    def test_unshare_applies_the_unshares_that_the_bridge_has_not_read(self):
-        us = self.us
-        us.ctl("share eu --export text.upper")
-        us.ctl("unshare eu --export math.add --files-only")
-        good = us.read(POLICY)
-        replace(us, POLICY, "math.*", "*.*")
-        self.assertIn("other changes", us.ctl("unshare eu --export math.add --yes", 1))
-        self.world.write(f"us-1/{POLICY}", good)
-        self.assertRegex(us.ctl("unshare eu --export math.add --yes"), "^No longer exported.*\n +no longer crosses to eu: function math.add\nThe bridge has applied")
-        self.assertEqual(exported(us), {"text.upper"})
-        self.assertIn("the same as its file; run mpregctl reload", us.ctl("share eu --export math.add", 1))
-        self.assertIn("the files, as the bridge last read them, on link eu", us.ctl("status"))
-        self.assertIn("correct it if needed, and reload; an unchanged file needs mpregctl policy reload", us.ctl("backup --sibling us-2 copy", 1))
-        us.ctl("reload")
-        us.ctl("unshare eu --export text.upper --yes")
-        us.ctl("policy rollback")
-        self.assertIn("rolled back", us.ctl("unshare eu --export math.sub --yes", 1))
-        self.assertEqual(exported(us), {"text.upper"})
-
-    def test_an_unread_unshare_replaces_no_policy_of_another_link(self):
-        us, ap = self.us, self.first_bridge("ap").start()
-        self.pair(ap, us, "--import '**' --prefix us.")
-        self.world.write(f"us-1/{POLICY}", "policy: both\nlinks: [eu, ap]\nexport: {rules: [{id: all, match: {function: '*.*'}, action: accept}]}\n")
-        replace(us, "peers/ap.yaml", "ap.d/policy.yaml", "eu.d/policy.yaml")
-        us.ctl("reload")
-        self.world.write("strict.yaml", "policy: strict\nlinks: ap\n")
-        us.ctl("policy apply ../strict.yaml")
-        us.ctl("unshare eu --export math.add --shared-file --files-only")
-        self.assertIn("nothing was changed", us.ctl("unshare eu --export math.add --yes", 1))
-        self.assertEqual({one["link"] for one in us.get_json("/v1/functions?side=exported")["functions"]}, {"eu"})
+        await_that("the bridge has it too", lambda: not exported(us))
 
     def test_an_edit_of_a_shared_file_undoes_no_rollback_of_another_link(self):
         us, ap = self.us, self.first_bridge("ap").start()
@@ -321,28 +261,12 @@ class EmergencyTest(SiblingsCase):
         self.assertRegex(us.ctl("unshare eu --export math.add --shared-file --dry-run"), "(?s)(?=.*would stop crossing to eu).*would stop crossing to ap")
         us.ctl("share ap --export text.upper")
         us.ctl("policy rollback")
-        for command in ("unshare eu --export math.add --yes", "share eu --export math.add --cache 1s"):
-            self.assertIn("link ap has an applied or rolled back policy", us.ctl(f"{command} --shared-file", 1))
-        self.assertEqual(exported(us), {"math.add"})
+        for command, code, names in (("share eu --export math.add --cache 1s", 1, {"math.add"}), ("unshare eu --export math.add --yes", 2, set())):
+            self.assertIn("link ap has an applied or rolled back policy", us.ctl(f"{command} --shared-file", code))
+            self.assertEqual(exported(us), names)
         us.ctl("share eu --export text.upper")
 
-    def test_sync_lifts_no_unshare_by_renaming_its_file(self):
-        us = self.us
-        self.world.write("us-1/peers/eu.d/old.yaml", "export:\n  rules:\n    - {id: text, match: {function: text.upper}, action: accept}\n")
-        us.append(POLICY, "include: old.yaml\n")
-        us.ctl("reload")
-        (second,) = self.add_siblings("us-2")
-        second.ctl("unshare eu --export text.upper --yes")
-        os.rename(us.path("peers/eu.d/old.yaml"), us.path("peers/eu.d/new.yaml"))
-        replace(us, POLICY, "old.yaml", "new.yaml")
-        us.ctl("reload")
-        self.assertIn("holds an unshare", us.ctl("sync", 1))
-        second.ctl("reload")
-        self.assertEqual(exported(second), {"math.add"})
-        us.ctl("sync --force")
-        self.assertEqual(exported(second), {"math.add", "text.upper"})
-
-    def test_sync_lifts_no_unshare_by_renaming_its_link(self):
+    def test_an_unshare_outlasts_a_new_name_of_its_link(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         second.ctl("unshare eu --export math.add --yes")
         replace(us, POLICY, "links: eu", "links: europe")
@@ -350,12 +274,24 @@ class EmergencyTest(SiblingsCase):
         replace(us, "peers/eu.yaml", "name: eu", "name: europe")
         replace(us, "peers/eu.yaml", "policy.yaml", "europe.yaml")
         us.ctl("reload")
-        self.assertIn("holds an unshare", us.ctl("sync", 1))
-        self.assertEqual(exported(second), set())
+        us.ctl("sync")
+        await_that("the new link works", lambda: [(one["name"], one["state"]) for one in second.get_json("/v1/links")["links"]] == [("europe", "up")])
+        self.assertEqual([exported(us), exported(second)], [set()] * 2)
         os.remove(us.path("peers/eu.yaml"))
         us.ctl("reload")
         us.ctl("sync")
         self.assertEqual(second.get_json("/v1/links")["links"], [])
+
+    def test_an_unshare_on_a_stopped_bridge_puts_no_draft_into_use(self):
+        us = self.us
+        replace(us, POLICY, "\nexport:", "\nguard: {withdraw_max: 0%}\nexport:")
+        us.ctl("reload")
+        us.stop()
+        replace(us, POLICY, "math.*", "text.*")
+        draft = us.read(POLICY)
+        us.ctl("unshare eu --export text.lower --yes", 2)
+        self.assertEqual(us.read(POLICY), draft)
+        self.assertIn("policy.deferred", us.start().text())
 
     def test_share_warns_of_a_link_that_its_limit_has_closed(self):
         eu = self.eu
@@ -374,7 +310,7 @@ class EmergencyTest(SiblingsCase):
 
     def test_sync_shows_what_it_would_undo(self):
         us, (second,) = self.us, self.add_siblings("us-2")
-        second.ctl("unshare eu --export math.add --yes")
+        unshare_in_file(second, "math.add")
 
         def files():
             return [{name: file for name, file in host.files().items() if not name.startswith("state/")} for host in (us, second)]
@@ -384,7 +320,7 @@ class EmergencyTest(SiblingsCase):
         self.assertEqual(files(), before)
         self.assertRegex(us.ctl("sync --force"), "export +appears +math.add")
         second.stop()
-        self.assertRegex(us.ctl("unshare eu --export math.add --yes --all", 2), "has run the same command.\nThe files there have the change")
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes --all", 2), "has run the same command.\nThe change is left there")
 
     def test_a_command_that_leads_back_to_this_bridge_does_not_count_for_the_sibling(self):
         us, (second,) = self.us, self.add_siblings("us-2")
@@ -403,22 +339,22 @@ class OtherSettingsTest(SiblingsCase):
         self.assertIn("default of ONE, TWO;", us.ctl("share eu"))
         us.environment = {"TWO": "math.add"}
         self.assertIn("default of ONE;", us.ctl("share eu"))
-        self.assertIn("(ONE, TWO)", us.ctl("unshare eu --export math.add --yes", 1))
+        self.assertIn("(ONE, TWO)", us.ctl("share eu --export text.upper", 1))
 
     def test_a_variable_with_a_default_needs_the_value_of_the_bridge(self):
         us = self.us
         self.world.write(f"us-1/{POLICY}", "policy: eu\nlinks: eu\nexport:\n  rules:\n"
                                            "    - {id: v, match: {function: '${NAMES:-text.*}'}, action: accept}\n")
         us.stop()
-        self.assertIn("default of NAMES", us.ctl("unshare eu --export text.upper --dry-run"))
+        self.assertIn("default of NAMES", us.ctl("share eu --export a.b --dry-run"))
         us.environment = {"NAMES": "math.*"}
         us.start()
         await_that("the variable applies", lambda: exported(us) == {"math.add"})
         for us.environment in ({}, {"NAMES": "stock.*"}):
-            self.assertRegex(us.ctl("unshare eu --export math.add --yes", 1), "other values.*NAMES")
-        us.environment = {"NAMES": "math.*"}
-        us.ctl("unshare eu --export math.add --yes")
+            self.assertRegex(us.ctl("share eu --export a.b", 1), "other values.*NAMES")
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes"), "^No longer exported")
         self.assertEqual(exported(us), set())
+        us.environment = {"NAMES": "math.*"}
         us.append(POLICY, "    - {id: draft, match: {function: a.b}, action: accept}\n")
         self.assertIn("text.upper", us.ctl("share eu --export text.upper --dry-run"))
 
@@ -426,7 +362,7 @@ class OtherSettingsTest(SiblingsCase):
         us, (second,) = self.us, self.add_siblings("us-2")
         self.world.write("us-2/peers/eu.d/next.yaml", second.read(POLICY).replace("math.*", "*.*"))
         replace(second, "peers/eu.yaml", "eu.d/policy.yaml", "eu.d/next.yaml")
-        self.assertIn("has not reloaded", us.ctl("unshare eu --export math.sub --yes --all", 2))
+        self.assertIn("has not reloaded", us.ctl("share eu --export stock.count --all", 2))
         self.assertNotIn("text.upper", exported(second))
 
     def test_sync_leaves_a_drafted_partner_of_a_sibling_unused(self):
@@ -516,7 +452,7 @@ class OtherSettingsTest(SiblingsCase):
         second.ctl("restore ../update --files-only")
         self.assertRegex(second.read("bridge.yaml"), r"(?s)127\.0\.0\.77.*failures: 7")
 
-    def test_a_sibling_is_checked_for_each_partner_of_a_shared_file(self):
+    def test_a_sibling_learns_the_unshare_for_each_partner_of_a_shared_file(self):
         us, ap = self.us, self.first_bridge("ap").start()
         self.pair(ap, us, "--import '**' --prefix us.")
         rules = "export:\n  rules:\n    - {id: math, match: {function: 'math.*'}, action: accept}\n"
@@ -528,7 +464,8 @@ class OtherSettingsTest(SiblingsCase):
         (second,) = self.add_siblings("us-2", partners=("ap-1", "eu-1"))
         self.world.write("us-2/peers/eu.d/ap.yaml", f"policy: ap\nlinks: ap\n{rules}")
         second.ctl("reload")
-        self.assertRegex(us.ctl("unshare eu --export math.add --yes --all --shared-file", 2), "^Sibling us-2 still has rules that share this")
+        us.ctl("unshare eu --export math.add --yes --shared-file")
+        self.assertEqual([exported(us), exported(second)], [set()] * 2)
 
 
 class StoredPolicyTest(HostsCase):
@@ -537,53 +474,15 @@ class StoredPolicyTest(HostsCase):
         self.us, self.eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
         self.pair(self.eu, self.us, "--import '**' --prefix us.", "--export 'math.*'")
 
-    def test_unshare_warns_that_a_start_may_refuse_the_file(self):
-        us = self.us
-        replace(us, POLICY, "\nexport:", "\nguard: {withdraw_max: 0%}\nexport:")
-        us.ctl("reload")
-        us.stop()
-        self.assertNotIn("may still cross", us.ctl("unshare eu --export text.upper --yes", 2))
-        replace(us, POLICY, "math.*", "text.*")
-        self.assertIn("--export math.add may still cross", us.ctl("unshare eu --export math.add --yes", 2))
-        us.start()
-        await_that("the stored policy stays", lambda: exported(us) == {"math.add"})
-        us.stop()
-        for _ in range(2):
-            self.assertNotIn("may still cross", us.ctl("unshare eu --export text.upper --yes", 2))
-
-    def test_unshare_warns_that_a_start_uses_the_whole_draft(self):
-        us = self.us
-        us.stop()
-        self.assertNotIn("earlier edits", us.ctl("unshare eu --export math.sub --yes", 2))
-        replace(us, POLICY, "math.*", "*.*")
-        self.assertIn("earlier edits of the policy of link eu", us.ctl("unshare eu --export math.add --yes", 2))
-        us.start()
-        await_that("the draft is in use", lambda: "text.upper" in exported(us))
-
     def test_no_edit_restores_the_text_that_an_applied_policy_replaces(self):
         us = self.us
-        for verb, undo in (("unshare", "share"), ("share", "unshare")):
-            us.ctl(f"{verb} eu --export math.add --files-only")
-            us.ctl(f"policy apply {POLICY}")
-            us.stop()
-            before = us.read(POLICY)
-            for option in ("--dry-run", "--yes"):
-                self.assertIn("would keep its applied policy", us.ctl(f"{undo} eu --export math.add {option}", 1))
-            self.assertEqual(us.read(POLICY), before)
-            us.start()
-            us.ctl("reload")
-
-    def test_unshare_warns_that_a_start_restores_an_unconfirmed_policy(self):
-        us = self.us
-        self.world.write("other.yaml", us.read(POLICY).replace("math.*", "*.*"))
-        us.ctl("policy apply ../other.yaml --confirm-within 10m")
+        us.ctl("unshare eu --export math.add --files-only")
+        us.ctl(f"policy apply {POLICY}")
         us.stop()
-        self.assertIn("--export text.upper may still cross", us.ctl("unshare eu --export text.upper --yes", 2))
-        us.start()
-        await_that("the unconfirmed policy stays", lambda: "text.upper" in exported(us))
-        us.ctl("policy rollback")
-        us.stop()
-        self.assertNotIn("may still cross", us.ctl("unshare eu --export text.upper --yes", 2))
+        before = us.read(POLICY)
+        for option in ("--dry-run", "--yes"):
+            self.assertIn("would keep its applied policy", us.ctl(f"share eu --export math.add {option}", 1))
+        self.assertEqual(us.read(POLICY), before)
 
 
 class InUseTest(SiblingsCase):
@@ -601,12 +500,13 @@ class InUseTest(SiblingsCase):
         replace(second, POLICY, "math.*", "*.*")
         for command in ("sync --dry-run", "sync"):
             self.assertIn("has not reloaded", us.ctl(command, 1))
-        us.ctl("unshare eu --export math.sub --yes --all", 2)
+        us.ctl("unshare eu --export math.sub --yes --all")
         self.assertNotIn("text.upper", exported(second))
         us.ctl("sync --force")
         us.ctl("share eu --export text.upper --all")
         second.ctl("policy rollback")
-        self.assertIn("Sibling us-2 still has rules that share this", us.ctl("unshare eu --export math.add --yes --all", 2))
+        us.ctl("unshare eu --export math.add --yes --all")
+        self.assertEqual(exported(second), set())
         self.assertIn("rolled back policy, which a changed file replaces", us.ctl("sync --dry-run"))
         self.assertNotIn("text.upper", exported(second))
         us.ctl("policy rollback")
@@ -709,31 +609,13 @@ class InUseTest(SiblingsCase):
         self.assertIn("No files are sent", us.ctl("share eu --export-topic news --all", 2))
         self.assertEqual(exported(second), set())
 
-    def test_a_stopped_bridge_is_not_judged_by_an_unused_file(self):
-        us = self.us
-        self.world.write("other.yaml", us.read(POLICY).replace("math.*", "*.*"))
-        us.ctl("policy apply ../other.yaml")
-        us.stop()
-        self.assertIn("has an applied", us.ctl("unshare eu --export text.upper --yes", 1))
-
-    def test_unshare_reports_what_a_sibling_did(self):
-        us, (second,) = self.us, self.add_siblings("us-2")
-        us.ctl("unshare eu --export math.add --yes")
-        self.assertRegex(us.ctl("unshare eu --export math.add --yes --all"), "vanishes +math.add")
-        replace(second, POLICY, "math.*", "*.*")
-        said = us.ctl("unshare eu --export math.sub --yes --all", 2)
-        self.assertIn("same command; see the error above", said)
-        self.assertIn("To stop it there, correct the error above, and repeat this command on that sibling.", said)
-        self.assertRegex(said, "(?s)^Sibling us-2 still has rules that share this.*\nus-2: mpregctl unshare: nothing was changed.*see the error above")
-        self.assertIn("us-2: mpregctl unshare: nothing was changed", us.shell("mpregctl unshare eu --export math.sub --yes --all >/dev/null", 2))
-
     def test_an_unshared_name_is_reported_with_its_rule(self):
         us = self.us
         replace(us, POLICY, "'math.*'", "['math.*', text.upper]")
         us.ctl("reload")
         us.ctl("unshare eu --export text.upper --yes")
         self.assertEqual([row["state"] for row in us.json("share eu --files-only")["names"] if row["name"] == "text.upper"], ["not exported"])
-        self.assertRegex(us.ctl("share eu --export 'text.*'"), "still held back: function text.upper .*rule 'unshared-text-upper'")
+        self.assertRegex(us.ctl("share eu --export 'text.*'"), "still held back: function text.upper .*rule 'unshared-text-upper.")
 
     def test_a_sibling_keeps_ten_copies_of_a_policy(self):
         us, (second,) = self.us, self.add_siblings("us-2")
@@ -755,10 +637,10 @@ class InUseTest(SiblingsCase):
         self.assertEqual(second.read(POLICY), us.read(POLICY))
 
     def test_the_advice_to_sync_a_rollback_allows_for_an_unread_file(self):
-        us = self.us
-        self.add_siblings("us-2")
+        us, (second,) = self.us, self.add_siblings("us-2")
         us.ctl("unshare eu --export math.add --yes --files-only")
-        self.assertIn("applied this policy alone", us.ctl("unshare eu --export math.add --yes --all"))
+        us.ctl(f"policy apply {POLICY}")
+        unshare_in_file(second, "math.add")
         self.assertIn("mpregctl sync\nBut sync sends nothing if the files have changes that are not in use. Then repeat this change there.",
                       us.ctl("policy rollback"))
         self.assertIn("changes that are not in use", us.ctl("sync", 1))
@@ -773,13 +655,6 @@ class InUseTest(SiblingsCase):
             self.assertIn("mpregctl sync\nBut sync sends nothing while link eu has an applied or rolled back policy.", us.ctl(command))
         self.assertIn("link eu has an applied or rolled back policy", us.ctl("sync", 1))
 
-    def test_unshare_asks_for_the_confirmation_of_an_applied_file(self):
-        us = self.us
-        with open(us.path("other.yaml"), "w", encoding="utf-8") as file:
-            file.write(us.read(POLICY).replace("math.*", "math.a*"))
-        us.ctl("policy apply other.yaml --confirm-within 1h")
-        self.assertIn("waits for mpregctl policy confirm", us.ctl("unshare eu --export math.add --yes", 1))
-
     def test_unshare_warns_of_a_service_without_namespace(self):
         self.assertIn("write NAME.NAMESPACE", self.us.ctl("unshare eu --export-service db --yes"))
 
@@ -792,22 +667,23 @@ class InUseTest(SiblingsCase):
         replace(us, POLICY, "'math.*'", "'math.*', tags: {any: public}")
         us.ctl("reload")
         (second,), before = self.add_siblings("us-2"), us.read(POLICY)
-        for steps in (((us, "unshare --yes --all"), (us, "share")), ((second, "unshare --yes"),)):
-            for host, verb in (*steps, (us, "share --all")):
-                host.ctl(f"{verb} eu --export 'math.*'")
+        for host in (us, second):
+            unshare_in_file(host, "'math.*'")
+        for code in (0, 1):
+            us.ctl("share eu --export 'math.*' --all", code)
             self.assertEqual([host.read(POLICY) for host in (us, second)], [before] * 2)
 
     def test_an_undo_shares_nothing_that_the_unshare_found_closed(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         before = us.read(POLICY)
         options = "--export 'math.*' --export-service '**' --transit ap"
-        for host in (us, second):
-            host.ctl(f"unshare eu {options} --yes")
-            said = us.ctl(f"share eu {options} --all")
+        for manner in ("--yes", "--files-only"):
+            us.ctl(f"unshare eu {options} {manner}")
+            said = us.ctl(f"share eu {options} {manner}")
             self.assertEqual([one.read(POLICY) for one in (us, second)], [before] * 2)
-            self.assertIn("--export-service '**' is left out", said)
-        us.ctl("unshare eu --export 'math.*' --yes")
-        self.assertIn("--export text.upper undoes nothing", us.ctl("share eu --export 'math.*' --export text.upper"))
+        self.assertIn("--export-service '**' is left out", said)
+        unshare_in_file(us, "'math.*'")
+        self.assertIn("--export text.upper undoes nothing", us.ctl("share eu --export 'math.*' --export text.upper --yes"))
         self.assertIn("text.upper", exported(us))
 
     def test_a_sibling_does_not_get_our_key_as_that_of_a_front_end(self):
@@ -823,7 +699,7 @@ class InUseTest(SiblingsCase):
         us.ctl("share eu --export text.upper")
         us.ctl("policy rollback")
         us.stop()
-        for command in ("sync", "sync --files-only", "unshare eu --export math.add --yes"):
+        for command in ("sync", "sync --files-only"):
             self.assertIn("rolled back", us.ctl(command, 1))
         self.assertEqual(second.read(POLICY), before)
         self.world.write(f"us-1/{POLICY}", before)
@@ -834,10 +710,3 @@ class InUseTest(SiblingsCase):
         us.start()
         us.ctl("sync")
         self.assertEqual(exported(second), set())
-
-    def test_a_sibling_is_not_judged_by_our_variables(self):
-        us, (second,) = self.us, self.add_siblings("us-2")
-        replace(second, POLICY, "math.*", "${NAMES:-math.*}")
-        second.ctl("reload")
-        us.environment["NAMES"] = "other.*"
-        self.assertRegex(us.ctl("unshare eu --export math.add --yes"), "^Sibling us-2 has other rules, and may still share")

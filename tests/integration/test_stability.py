@@ -171,7 +171,8 @@ class Restarts(StabilityCase):
         self.us.stop()
         self.us.start()
         prunes = self.us.json("events --kind pruned --since 1h")["events"]
-        self.assertEqual([(one["reason"], one.get("rule")) for one in prunes], [("node_dead", None), ("policy_rejected", "unshared-math-add")])
+        [unshare] = self.us.json("policy show")["unshares"]
+        self.assertEqual([(one["reason"], one.get("rule")) for one in prunes], [("node_dead", None), ("policy_rejected", unshare["rule"])])
 
     def test_a_silent_partner_is_an_outage_without_a_prune(self):
         self.eu.popen.send_signal(signal.SIGSTOP)

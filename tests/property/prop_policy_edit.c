@@ -282,7 +282,7 @@ static bool
 perform(struct scene *scene, const struct change *change)
 {
     return change->shares ? policy_edit_share(&scene->edit, change->scope, change->terms)
-                          : policy_edit_unshare(&scene->edit, change->scope);
+                          : policy_edit_unshare(&scene->edit, change->scope, NULL);
 }
 
 static struct change

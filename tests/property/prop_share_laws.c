@@ -291,7 +291,8 @@ static bool
 unshare(struct scene *scene, unsigned pattern)
 {
     scene->unshared |= 1u << pattern;
-    return policy_edit_unshare(&scene->edit, scope_of(scene, pattern)) && agrees_with_model(scene);
+    return policy_edit_unshare(&scene->edit, scope_of(scene, pattern), NULL) &&
+           agrees_with_model(scene);
 }
 
 static bool

@@ -123,7 +123,12 @@ class GoingBackTest(unittest.TestCase):
 
     def test_what_is_unshared_stays_so(self) -> None:
         self.start()
+        self.apply(APPLIED)
         edit(self.world, "us", "unshare eu --export math.* --yes --force")
+        self.world.ask("us", "policy", "reload", "--force")
+        self.await_exports(0, 2)
+        edit(self.world, "us", "unshare eu --export math.* --files-only")
+        self.world.ask("us", "reload")
         self.assertEqual(self.refusal(), "")
         self.restart(self.us, released=True)
         self.await_exports(0, 2)

@@ -189,18 +189,27 @@ class BalancerTest(test_balancer.BalancerCase):
 class ShareTest(test_share_siblings.SiblingsCase):
     def test_share_and_unshare_reach_a_released_sibling(self):
         us, (sibling,) = self.us, self.add_siblings("us-2", programs=os.environ["RELEASED_PROGRAMS"])
-        us.ctl("unshare eu --export 'math.*' --yes")
+        self.assertIn("    mpregctl unshare eu --yes --export 'math.*'\n", us.ctl("unshare eu --export 'math.*' --yes", 2))
         await_that("today's bridge reports the difference", lambda: still_shared(us))
         for verb, names in (("unshare", set()), ("share", {"math.add"})):
             us.ctl(f"{verb} eu --export 'math.*' --yes --all")
             self.assertEqual((exported(sibling), sibling.read(POLICY)), (names, us.read(POLICY)))
+
+    def test_a_released_sibling_that_has_missed_an_unshare_differs(self):
+        us, (sibling,) = self.us, self.add_siblings("us-2", programs=os.environ["RELEASED_PROGRAMS"])
+        sibling.kill()
+        us.get_json("/v1/siblings?fresh=1")
+        us.ctl("unshare eu --export math.add --yes", 2)
+        sibling.start()
+        await_that("today's bridge reports it", lambda: us.get_json("/v1/siblings?fresh=1")["differences"])
 
     def test_each_mpregctl_undoes_the_edits_of_the_other(self):
         us, released = self.us, os.environ["RELEASED_PROGRAMS"]
         for pattern in ("math.add", "'math.*'"):
             for stopping, resuming in ((released, None), (None, released)):
                 us.programs = stopping
-                us.ctl(f"unshare eu --export {pattern} --yes")
+                us.ctl(f"unshare eu --export {pattern} {'--yes' if stopping else '--files-only'}")
+                us.ctl("reload")
                 self.assertEqual(exported(us), set())
                 us.programs = resuming
                 us.ctl(f"share eu --export {pattern}")

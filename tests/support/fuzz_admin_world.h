@@ -196,6 +196,7 @@ world_close(void)
     admin_history_free(&admin->history);
     CHECK(rig_close(&world.rig));
     admin_blocks_end(&admin->blocks);
+    admin_unshares_end(&admin->unshares);
     policy_store_free(admin->policies);
     reloader_free(admin->admin.reloader);
     config_bridge_free(world.config);

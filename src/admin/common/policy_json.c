@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "admin/common/admin_json.h"
+#include "admin/common/unshares_json.h"
 #include "config/value/value.h"
 
 static json_t *
@@ -172,14 +173,45 @@ add_actions(json_t *json, const struct decided *by)
     }
 }
 
+static bool
+is_copy(const struct policy *section, const struct policy_rule_source *rule)
+{
+    return rule->action == POLICY_REJECT &&
+           policy_overlay_replaces(policy_overlay_of(section), rule->id);
+}
+
+/* Make the copies of stored unshares in `source` match at no time, as they do in `section`. false: no memory. */
+static bool
+skip_copies(const struct policy *section, struct policy_source *source,
+    enum policy_direction direction, struct arena *arena)
+{
+    const uint32_t count = source->rule_count[direction];
+    if (policy_overlay_of(section) == NULL || count == 0) {
+        return true;
+    }
+    struct policy_rule_source *rules = arena_take(arena, count * sizeof(*rules));
+    for (uint32_t i = 0; rules != NULL && i < count; i++) {
+        rules[i] = source->rules[direction][i];
+        if (is_copy(section, &rules[i])) {
+            rules[i].has_valid_until = true;
+            rules[i].valid_until = POLICY_VALID_FROM_EVER;
+        }
+    }
+    source->rules[direction] = rules;
+    return rules != NULL;
+}
+
 static json_t *
-describe_trace(const struct policy_source *source, enum policy_direction direction,
-    const struct policy_explanation *explanation)
+describe_trace(const struct policy *section, const struct policy_source *source,
+    enum policy_direction direction, const struct policy_explanation *explanation)
 {
     json_t *trace = json_array();
     for (uint32_t i = 0; i < explanation->step_count; i++) {
         const struct policy_step *step = &explanation->steps[i];
         const struct policy_rule_source *rule = &source->rules[direction][step->rule];
+        if (is_copy(section, rule)) {
+            continue;
+        }
         const char *condition = step->failed_on == POLICY_CONDITION_FUNCTION
                                     ? policy_subject_noun(source->subject)
                                     : policy_condition_name(step->failed_on);
@@ -192,21 +224,29 @@ describe_trace(const struct policy_source *source, enum policy_direction directi
     return trace;
 }
 
-json_t *
-policy_json_explain(const struct policy_json_question *question, struct arena *arena)
+static json_t *
+explain(
+    const struct policy_json_question *question, const struct policy *section, struct arena *arena)
 {
     const enum policy_subject subject = question->subject;
     const enum policy_direction direction = question->direction;
-    const struct policy *section = policy_section(question->loaded->policy, subject);
-    const struct policy_source *source = policy_source_section(&question->loaded->source, subject);
+    struct policy_source source = *policy_source_section(&question->loaded->source, subject);
     struct policy_explanation explanation;
     struct policy_verdict verdict;
     if (policy_evaluate(section, direction, question->in, question->at, arena, &verdict) ==
             POLICY_OUT_OF_MEMORY ||
-        !policy_explain(source, direction, question->in, question->at, arena, &explanation)) {
+        !skip_copies(section, &source, direction, arena) ||
+        !policy_explain(&source, direction, question->in, question->at, arena, &explanation)) {
         return NULL;
     }
-    CHECK(explanation.rule == verdict.rule || span_is(verdict.rule_id, POLICY_RESERVED_ID));
+    const json_t *unshare = verdict.rule != POLICY_NO_RULE
+                                ? NULL
+                                : json_object_getn(question->unshares,
+                                      (const char *)verdict.rule_id.data, verdict.rule_id.size);
+    const struct reason author = unshare_describe_author(unshare);
+    CHECK(explanation.rule == verdict.rule || unshare != NULL ||
+          span_is(verdict.rule_id, POLICY_RESERVED_ID));
+    verdict.reason = unshare == NULL ? verdict.reason : span_from_text(author.text);
     bool accepted = verdict.action == POLICY_ACCEPT;
     bool is_called = accepted && subject == POLICY_FUNCTIONS;
     json_t *out = is_called  ? policy_json_advertisement(&verdict.out)
@@ -222,7 +262,22 @@ policy_json_explain(const struct policy_json_question *question, struct arena *a
     add_actions(json, &(const struct decided){
                           accepted ? policy_rule_actions(section, direction, verdict.rule) : &none,
                           subject, direction, is_called });
-    (void)json_object_set_new(json, "trace", describe_trace(source, direction, &explanation));
+    (void)json_object_set_new(
+        json, "trace", describe_trace(section, &source, direction, &explanation));
+    return json;
+}
+
+json_t *
+policy_json_explain(const struct policy_json_question *question, struct arena *arena)
+{
+    struct policy_overlay *overlay;
+    struct policy *policy = NULL;
+    json_t *json = unshares_create_overlay(question->unshares, arena->mem, &overlay) &&
+                           policy_overlay_apply(overlay, question->loaded->policy, &policy)
+                       ? explain(question, policy_section(policy, question->subject), arena)
+                       : NULL;
+    policy_unref(policy);
+    policy_overlay_unref(overlay);
     return json;
 }
 

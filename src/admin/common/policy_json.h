@@ -26,6 +26,7 @@ struct policy_json_question {
     const struct advertisement
         *in; /* of a topic or service: as policy_test_advertisement() makes it */
     struct wall at;
+    const json_t *unshares; /* the stored ones of the link's partner (unshares_json.h); or NULL */
 };
 
 /* The verdict and the rules that were tried, as ctl/common/ctl_explanation.h describes them. NULL: no memory. */

@@ -56,7 +56,7 @@ admin_blocks_begin(struct admin_bridge *admin, const char *config_file)
         admin->bridge, (struct block_list){ &admin->blocks, is_blocked, list_blocked });
     runtime_pause_links(admin->admin.runtime);
     bridge_note_dials_paused(admin->bridge, true);
-    return admin->blocks.set != NULL;
+    return admin_unshares_begin(admin) && admin->blocks.set != NULL;
 }
 
 void

@@ -25,7 +25,7 @@ struct admin_blocks {
     void (*audit)(struct admin_bridge *admin, json_t *record);
 };
 
-/* After the engine is made, and before its first step. false: no memory. */
+/* After the engine is made, and before its first step. It begins the unshares too, which the same wait covers. false: no memory. */
 MUST_CHECK bool admin_blocks_begin(struct admin_bridge *admin, const char *config_file);
 void admin_blocks_end(struct admin_blocks *blocks);
 

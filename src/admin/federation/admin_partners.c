@@ -2,6 +2,7 @@
 /* admin_partners.c - what a bridge grants each partner, in a form that siblings can compare. */
 #include <inttypes.h>
 
+#include "admin/common/unshares_json.h"
 #include "admin/views/admin_bridge.h"
 #include "config/policy_store.h"
 
@@ -114,11 +115,11 @@ json_t *
 admin_partners_describe(const struct admin_bridge *admin)
 {
     /* A sibling of 0.8.0 reports a gap in each block unless it gets "shares_blocks" and "older_hubs". */
-    return json_pack("{s:o,s:s?,s:o,s:b,s:O*,s:o,s:[],s:O*,s:b}", "bridge", admin_text(admin->name),
-        "url", admin->siblings.channel.url, "partners", describe_partners(admin), "shares_blocks",
-        true, "blocks", admin->blocks.set, "carries", describe_carried(admin), "older_hubs",
-        "silences", admin->alerts.silences.set, "has_provider",
-        member_has_provider(bridge_member(admin->bridge)));
+    return json_pack("{s:o,s:s?,s:o,s:b,s:O*,s:o,s:[],s:O*,s:O*,s:b}", "bridge",
+        admin_text(admin->name), "url", admin->siblings.channel.url, "partners",
+        describe_partners(admin), "shares_blocks", true, "blocks", admin->blocks.set, "carries",
+        describe_carried(admin), "older_hubs", "silences", admin->alerts.silences.set, "unshares",
+        admin->unshares.set, "has_provider", member_has_provider(bridge_member(admin->bridge)));
 }
 
 const char *
@@ -173,6 +174,23 @@ add_difference(json_t *differences, const char *partner, const char *part, json_
         json_pack("{s:s,s:s,s:o}", "partner", partner, "part", part, "message", message));
 }
 
+/* An unshared export that a sibling of 0.8.0, which cannot learn it, does not have in its file either; or NULL. */
+static const json_t *
+find_unlearnt(const json_t *unshares, const json_t *in_file)
+{
+    UNSHARES_EACH (unshares, id, unshare) {
+        const struct policy_scope scope = unshare_scope(unshare);
+        bool is_missing = !unshare_is_lifted(unshare) && scope.direction == POLICY_EXPORT;
+        for (size_t i = 0; is_missing && i < json_array_size(in_file); i++) {
+            is_missing = !unshare_has_scope(json_array_get(in_file, i), &scope);
+        }
+        if (is_missing) {
+            return unshare;
+        }
+    }
+    return NULL;
+}
+
 void
 admin_partners_compare(json_t *differences, const json_t *a, const json_t *b, bool rules)
 {
@@ -190,6 +208,18 @@ admin_partners_compare(json_t *differences, const json_t *a, const json_t *b, bo
             add_difference(differences, name, "block",
                 json_sprintf("Partner %s is served by %s, but %s on %s", name, names[0],
                     theirs == NULL ? "not configured" : "disabled or blocked", names[1]));
+        }
+        const json_t *unlearnt =
+            rules && theirs != NULL && json_object_get(b, "unshares") == NULL &&
+                    json_equal(json_object_get(ours, "policy"), json_object_get(theirs, "policy"))
+                ? find_unlearnt(json_object_get(json_object_get(a, "unshares"), name),
+                      json_object_get(theirs, "unshared"))
+                : NULL;
+        if (unlearnt != NULL) {
+            add_difference(differences, name, "policy",
+                json_sprintf(
+                    "The %s is unshared for partner %s on %s, but %s is too old to learn that",
+                    unshare_describe_names(unlearnt).text, name, names[0], names[1]));
         }
         for (size_t i = 0; rules && theirs != NULL && i < COUNT_OF(sets); i++) {
             if (!json_equal(json_object_get(ours, sets[i]), json_object_get(theirs, sets[i]))) {

@@ -59,6 +59,7 @@ set_fault(struct admin_sibling *sibling, const char *fault)
     set_unlisted(sibling, NULL);
     (void)json_object_del(entry, "partners");
     (void)json_object_del(entry, "shares_blocks");
+    (void)json_object_del(entry, "unshares");
     (void)json_object_del(entry, "findings");
     (void)json_object_del(entry, "carries");
     (void)json_object_del(entry, "has_provider");
@@ -405,6 +406,9 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
         copy_optional(sibling->entry, answer, "older_hubs");
         admin->siblings.channel.on_blocks(
             admin, json_object_get(answer, "blocks"), admin_get_text(answer, "bridge"));
+        copy_optional(sibling->entry, answer, "unshares");
+        (void)admin_unshares_merge(
+            admin, json_object_get(answer, "unshares"), admin_get_text(answer, "bridge"));
         copy_optional(sibling->entry, answer, "silences");
         admin_silences_merge(
             admin, json_object_get(answer, "silences"), admin_get_text(answer, "bridge"));

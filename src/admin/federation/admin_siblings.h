@@ -2,7 +2,7 @@
 /*
  * admin_siblings.h - the other bridges of our cluster: which ones there are, and where their partners differ from ours.
  *
- * In each round every known bridge is asked for /v1/partners, and the two merge their blocks and silences. The cluster only suggests whom to ask; a bridge is *proven*
+ * In each round every known bridge is asked for /v1/partners, and the two merge their blocks, unshares and silences. The cluster only suggests whom to ask; a bridge is *proven*
  * once it has answered with a certificate of our federation.
  */
 #ifndef ADMIN_FEDERATION_ADMIN_SIBLINGS_H
@@ -28,6 +28,8 @@ struct sibling_channel {
     void (*on_blocks)(void *admin, json_t *other, const char *via);
     json_t *silences; /* admin_silences.h, which sets these two; borrowed */
     void (*on_silences)(void *admin, json_t *other, const char *via);
+    json_t *unshares; /* admin_unshares.h, likewise; NULL: it has not begun */
+    void (*on_unshares)(void *admin, json_t *other, const char *via);
     bool has_news; /* our findings have changed since the last round of requests began */
     struct mem mem;
     struct list answers; /* that are being produced */
@@ -54,7 +56,7 @@ struct sibling_request {
 MUST_CHECK bool sibling_channel_open(
     struct sibling_channel *channel, struct runtime *runtime, struct reason *reason);
 
-/* Merge the blocks and silences in a message of the sibling `via`, and answer its request. */
+/* Merge the blocks, unshares and silences in a message of the sibling `via`, and answer its request. */
 void sibling_channel_serve(const struct sibling_channel *channel, const json_t *message,
     const char *via, struct http_response *response);
 

@@ -4,7 +4,7 @@
  * (docs/internals/failover.md#the-sibling-channel).
  *
  * Each request has a connection of its own. The request is one JSON message, and the answer is one message with the body
- * of the route. Each request also carries the sender's blocks and silences. The user pointer of a dialed connection is its request, that of an accepted one its answer.
+ * of the route. Each request also carries the sender's blocks, unshares and silences. The user pointer of a dialed connection is its request, that of an accepted one its answer.
  */
 #include "admin/federation/admin_siblings.h"
 
@@ -29,11 +29,12 @@ sibling_request_begin(struct sibling_request *request, struct sibling_channel *c
     }
     const struct http_request *http = call == NULL ? &own : call->request;
     const char *token = call == NULL ? OWN_TOKEN : call->token == NULL ? NULL : call->token->name;
-    json_t *message = json_pack("{s:s,s:b,s:o,s:o,s:o,s:s?,s:o,s:s?,s:O*,s:O*,s:b}", "to", url,
+    json_t *message = json_pack("{s:s,s:b,s:o,s:o,s:o,s:s?,s:o,s:s?,s:O*,s:O*,s:O*,s:b}", "to", url,
         "post", http->method == HTTP_POST, "path", admin_text(path), "query",
         admin_text(http->query), "body", admin_text(http->body), "token", token, "certificate",
         admin_text(http->client_name), "address", http->peer, "blocks", channel->blocks, "silences",
-        channel->silences, "news", call == NULL && channel->has_news);
+        channel->silences, "unshares", channel->unshares, "news",
+        call == NULL && channel->has_news);
     *request = (struct sibling_request){ .deadline = instant_after(admin_now(channel->admin).mono,
                                              call == NULL ? OWN_TIMEOUT_NS : CLIENT_TIMEOUT_NS) };
     buf_init(&request->message, &channel->mem, SIBLING_ANSWER_SIZE_MAX);
@@ -154,6 +155,9 @@ sibling_channel_serve(const struct sibling_channel *channel, const json_t *messa
     };
     channel->on_blocks(channel->admin, json_object_get(message, "blocks"), via);
     channel->on_silences(channel->admin, json_object_get(message, "silences"), via);
+    if (channel->unshares != NULL) {
+        channel->on_unshares(channel->admin, json_object_get(message, "unshares"), via);
+    }
     if (json_is_true(json_object_get(message, "news"))) {
         channel->on_news(channel->admin);
     }

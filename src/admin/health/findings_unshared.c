@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "admin/common/facts_json.h"
+#include "admin/common/unshares_json.h"
 #include "admin/health/flows.h"
 #include "admin/views/admin_bridge.h"
 #include "config/policy/policy_scope.h"
@@ -78,6 +79,19 @@ is_exported(struct admin_bridge *admin, const struct policy_file *file, const js
     return proof.exports;
 }
 
+/* Whether a stored unshare stops all of the item. */
+static bool
+is_stopped(const json_t *stored, const json_t *item)
+{
+    const struct policy_scope scope = unshare_scope(item);
+    UNSHARES_EACH (stored, id, unshare) {
+        if (unshare_stops(unshare, &scope, false)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static size_t
 count_equal(const json_t *list, const json_t *item)
 {
@@ -96,7 +110,8 @@ struct pair {
     struct span exporter;
     const struct policy_file *policy; /* of the exporter; NULL: it has none, or it is unknown */
     struct span other;
-    const json_t *unshared; /* by the other bridge */
+    const json_t *unshared; /* in the file of the other bridge */
+    const json_t *stored;   /* the exporter's unshares of this partner; or NULL */
 };
 
 /* Returns whether it has reported. Exceptions from an unshare that both bridges have do not count. */
@@ -111,7 +126,7 @@ check_pair(struct admin_bridge *admin, const struct pair *pair)
          i++) {
         const json_t *item = json_array_get(pair->unshared, i);
         if (count_equal(own, item) < count_equal(pair->unshared, item) &&
-            is_exported(admin, pair->policy, item)) {
+            is_exported(admin, pair->policy, item) && !is_stopped(pair->stored, item)) {
             reason_add(&names, "%s%s", count == 0 ? "" : ", ",
                 count == NAMED_MAX ? "and more"
                                    : reason_escape(span_from_text(describe(item).text)).text);
@@ -176,9 +191,9 @@ check_sibling(struct admin_bridge *admin, uint32_t link, const struct admin_sibl
     const struct span sibling = admin_get_span(entry, "bridge");
     json_t *unshared = admin_partners_list_unshared(set->of_link[link]);
     const struct pair here = { name, admin->name, set->of_link[link], sibling,
-        json_object_get(partner, "unshared") };
+        json_object_get(partner, "unshared"), admin_unshares_of_link(admin, link) };
     const struct pair there = { name, sibling, find_known_policy(admin->policies, link, digests),
-        admin->name, unshared };
+        admin->name, unshared, json_object_get(json_object_get(entry, "unshares"), name) };
     bool is_disabled = bridge_link_stats(admin->bridge, link).disabled;
     bool is_here = !is_disabled && check_pair(admin, &here);
     NOTE(findings, still_shared, span_from_text(name))->is_exported_here |= is_here || is_disabled;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_policy.c - reading: versions, differences, rules and hits. */
+#include "admin/common/unshares_json.h"
 #include "admin/views/admin_backlogs.h"
 #include "admin/views/admin_bridge.h"
 
@@ -98,10 +99,11 @@ admin_policy_serve(void *self, const struct admin_call *call)
     const struct policy_version *version = policy_store_version(admin->policies, 0);
     const struct policy_version *used = policy_store_in_use(admin->policies);
     admin_reply_json(call->response,
-        json_pack("{s:I,s:o,s:s,s:s,s:o,s:o,s:o}", "version", (json_int_t)version->number,
+        json_pack("{s:I,s:o,s:s,s:s,s:o,s:o,s:o,s:o}", "version", (json_int_t)version->number,
             "applied_at", admin_time(version->applied_at), "author", version->author, "origin",
-            policy_origin_name(version->origin), "policies", describe_policies(used), "reload",
-            describe_reload(admin, call->now), "reloads",
+            policy_origin_name(version->origin), "policies", describe_policies(used), "unshares",
+            unshares_list_holding(admin->unshares.set), "reload", describe_reload(admin, call->now),
+            "reloads",
             admin_counts(policy_store_status(admin->policies)->counts, POLICY_STORE_OUTCOMES,
                 policy_store_outcome_name)));
 }
@@ -209,19 +211,18 @@ admin_policy_serve_versions(void *self, const struct admin_call *call)
 
 /* ---- What another would change ---- */
 
-static json_t *
-describe_counts(const struct rib_comparison *comparison)
+json_t *
+admin_policy_describe_counts(const uint64_t counts[RIB_DIFFERENCE_KIND_COUNT])
 {
-    json_t *counts = json_object();
+    json_t *json = json_object();
     for (uint32_t i = 0; i < RIB_DIFFERENCE_KIND_COUNT; i++) {
-        (void)json_object_set_new(
-            counts, rib_difference_kind_name(i), admin_u64(comparison->counts[i]));
+        (void)json_object_set_new(json, rib_difference_kind_name(i), admin_u64(counts[i]));
     }
-    return counts;
+    return json;
 }
 
-static json_t *
-describe_difference(const struct rib_difference *item, enum policy_subject subject)
+json_t *
+admin_policy_describe_difference(const struct rib_difference *item, enum policy_subject subject)
 {
     return json_pack("{s:s*,s:s,s:s,s:o,s:o*,s:o,s:o,s:o,s:o,s:o*}", "section",
         section_name(subject), "kind", rib_difference_kind_name(item->kind), "direction",
@@ -269,11 +270,12 @@ list_difference(void *state)
                 admin_text(bridge_link_stats(admin->bridge, at->link).name), "whole",
                 comparison.whole, "compared", admin_u64(comparison.compared + in_sections),
                 "compared_in_sections", admin_u64(in_sections), "accepted",
-                admin_u64(comparison.accepted), "counts", describe_counts(&comparison)),
+                admin_u64(comparison.accepted), "counts",
+                admin_policy_describe_counts(comparison.counts)),
             "differences");
         at->item++;
     } else if (item != NULL) {
-        admin_stream_add(&at->stream, describe_difference(item, subject));
+        admin_stream_add(&at->stream, admin_policy_describe_difference(item, subject));
         at->item++;
     } else {
         json_end_array(&at->stream.json);
@@ -417,7 +419,31 @@ struct summary_stream {
     struct admin_stream stream;
     uint32_t link;
     const struct policy_rule_summary *next;
+    uint32_t begun_sides; /* bits by subject and direction: their stored unshares are listed */
 };
+
+/* The stored unshares of the next rule's section and direction, as rules that stand above it. */
+static void
+list_unshares(struct summary_stream *at, const json_t *unshares)
+{
+    const struct policy_rule_summary *next = at->next;
+    UNSHARES_EACH (unshares, id, unshare) {
+        const struct policy_scope scope = unshare_scope(unshare);
+        if (unshare_is_lifted(unshare) || scope.direction != next->direction ||
+            (scope.origin == NULL && scope.subject != next->subject)) {
+            continue;
+        }
+        const struct reason names = unshare_describe_names(unshare);
+        const struct reason author = unshare_describe_author(unshare);
+        json_t *rule = policy_json_rule(&(struct policy_rule_summary){ .subject = next->subject,
+            .direction = next->direction,
+            .id = span_from_text(id),
+            .match = span_from_text(names.text),
+            .reason = span_from_text(author.text) });
+        (void)json_object_update_new(rule, json_pack("{s:n,s:n}", "hits", "inactive"));
+        admin_stream_add(&at->stream, rule);
+    }
+}
 
 /* null for the default of topics, which is not counted, and for a rule that a reload has moved since the request. */
 static json_t *
@@ -449,6 +475,20 @@ list_summary(void *state)
     struct summary_stream *at = state;
     if (at->next == NULL) {
         return admin_stream_end_list(&at->stream, json_object());
+    }
+    const struct admin_bridge *admin = at->stream.admin;
+    const json_t *unshares = bridge_link_is_there(admin->bridge, at->link)
+                                 ? admin_unshares_of_link(admin, at->link)
+                                 : NULL;
+    const uint32_t side = UINT32_C(1) << (2 * at->next->subject + at->next->direction);
+    if ((at->begun_sides & side) == 0) {
+        at->begun_sides |= side;
+        list_unshares(at, unshares);
+    }
+    if (at->next->action == POLICY_REJECT &&
+        json_object_getn(unshares, (const char *)at->next->id.data, at->next->id.size) != NULL) {
+        at->next = at->next->next; /* the copy of a stored unshare decides nothing */
+        return true;
     }
     json_t *rule = policy_json_rule(at->next);
     (void)json_object_set_new(rule, "hits", describe_hits(at, at->next));

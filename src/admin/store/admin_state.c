@@ -197,6 +197,7 @@ store(struct admin_state *state, struct now now)
     audit_sources_flush(state, now);
     audit_summarize(&state->audit, false, now);
     stored_changes_scan(state, now);
+    stored_inbox_poll(state);
     /* The calls that led to a change are stored with it. */
     if (state->due.ns == 0 || instant_reached(state->statistics_due, now.mono) ||
         usage_is_due(&state->usage, now)) {
@@ -314,6 +315,7 @@ admin_state_stop(struct admin_bridge *admin)
     json_decref(state->disabled_links);
     json_decref(state->absent_links);
     json_decref(state->blocks);
+    json_decref(state->unshares);
     json_decref(state->saved_files);
     json_decref(state->guarded_files);
     json_decref(state->acknowledged);

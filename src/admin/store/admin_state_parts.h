@@ -54,6 +54,7 @@ struct admin_state {
     /* Blocked links that are not configured. A block must outlast the absence of its link, as when peers_dir was not mounted. */
     json_t *absent_links;
     json_t *blocks;       /* the setting "partner_blocks" */
+    json_t *unshares;     /* admin_unshares.set at the last scan */
     json_t *acknowledged; /* {"RULE:SUBJECT": time} */
     json_t
         *awaited_alerts; /* those of them from before the start whose alert has not returned yet */
@@ -182,7 +183,18 @@ void stored_uses_restore(struct admin_state *state, const json_t *stored, struct
 /* After stored_uses_restore(). */
 void stored_usage_restore(struct admin_state *state);
 
+/* ---- stored_inbox.c ---- */
+
+/* Before the first step. false: no memory. */
+MUST_CHECK bool stored_inbox_restore(struct admin_state *state);
+/* In each round, after stored_changes_scan(). */
+void stored_inbox_poll(struct admin_state *state);
+
 /* ---- stored_changes.c ---- */
+
+/* Add the disabled links, blocks and unshares of stored settings, before the first step. `via` is for the audit, or NULL. false: no memory. */
+MUST_CHECK bool stored_decisions_merge(
+    struct admin_state *state, const json_t *settings, const char *via);
 
 /* Add a link to a stored set of links; `federation` "": any. false: no memory. */
 bool stored_add_link(json_t *links, const char *name, const char *federation);

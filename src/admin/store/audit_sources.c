@@ -249,6 +249,10 @@ add_request(struct admin_state *state, const struct admin_call *call, json_t *ac
             (void)json_object_update_new(
                 record, admin_silences_describe_change(json_object_get(answer, "silence")));
         }
+        if (json_object_get(answer, "news") != NULL) {
+            (void)json_object_update_new(
+                record, admin_unshares_describe_news(json_object_get(answer, "news")));
+        }
         add_record(state, record, actor, call->now);
     }
     json_decref(answer);
@@ -264,7 +268,7 @@ is_read_only(const struct admin_call *call)
     bool is_passed_on =
         span_starts_with(path, SPAN("/v1/siblings/")) && call->response->stream != NULL;
     return is_passed_on || span_is(path, "/v1/turn/end") || span_is(path, "/v1/policy/diff") ||
-           span_is(path, "/v1/policy/shadow") ||
+           span_is(path, "/v1/policy/shadow") || span_is(path, "/v1/unshares/preview") ||
            (is_reload && admin_query_number(call, "dry_run", 1, &dry_run) && dry_run == 1);
 }
 

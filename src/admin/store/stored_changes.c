@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stored_changes.c - disabled links, blocks, alerts, silences and siblings, and the batches that go to the disk.
+ * stored_changes.c - disabled links, blocks, unshares, alerts, silences and siblings, and the batches that go to the disk.
  *
  * A batch of changes holds the present state rather than steps. While the disk fails, only audit records pile up.
  */
@@ -256,17 +256,26 @@ disable_session(struct admin_state *state, const char *name, const json_t *disab
 }
 
 bool
+stored_decisions_merge(struct admin_state *state, const json_t *settings, const char *via)
+{
+    json_t *disabled = read_disabled(settings);
+    bool is_complete = json_object_update_recursive(state->absent_links, disabled) == 0;
+    json_decref(disabled);
+    return is_complete &&
+           admin_blocks_merge(state->admin,
+               json_object_get(json_object_get(settings, "partner_blocks"), "set"), via) &&
+           admin_unshares_merge(state->admin, json_object_get(settings, "unshares"), via);
+}
+
+bool
 stored_changes_restore(struct admin_state *state, const json_t *settings, struct now now)
 {
     const char *name = NULL;
     const json_t *value = NULL;
     void *next = NULL;
-    json_t *disabled = read_disabled(settings);
     state->awaited_alerts = json_incref(json_object_get(settings, "acknowledged_alerts"));
-    bool is_complete =
-        json_object_update_recursive(state->absent_links, disabled) == 0 &&
-        admin_blocks_merge(state->admin,
-            json_object_get(json_object_get(settings, "partner_blocks"), "set"), NULL);
+    bool is_complete = stored_decisions_merge(state, settings, NULL) && stored_inbox_restore(state);
+    json_t *disabled = json_deep_copy(state->absent_links);
     state->disabled_links = list_disabled(state);
     json_object_foreach_safe(state->absent_links, next, name, value)
     {
@@ -326,6 +335,9 @@ stored_changes_scan(struct admin_state *state, struct now now)
     }
     update(state, &state->disabled_links, list_disabled(state));
     update(state, &state->blocks, list_blocks(state));
+    state->changed += state->unshares != state->admin->unshares.set;
+    json_decref(state->unshares);
+    state->unshares = json_incref(state->admin->unshares.set);
     update(state, &state->acknowledged, list_acknowledged(state));
     update(state, &state->silences, json_copy(state->admin->alerts.silences.set));
     size_t firing_count = json_array_size(state->firing_alerts);
@@ -348,6 +360,9 @@ collect_changes(struct admin_state *state)
     }
     stored_put(batch, STATE_PUT_SETTING, "disabled_links", join_disabled_and_blocked(state));
     stored_put(batch, STATE_PUT_SETTING, "partner_blocks", json_incref(state->blocks));
+    if (state->unshares != NULL) {
+        stored_put(batch, STATE_PUT_SETTING, "unshares", json_incref(state->unshares));
+    }
     stored_put(batch, STATE_PUT_SETTING, "acknowledged_alerts", json_incref(state->acknowledged));
     stored_put(batch, STATE_PUT_SETTING, "silences", json_incref(state->silences));
     stored_put(batch, STATE_PUT_SETTING, "firing_alerts", list_firing(state, true));

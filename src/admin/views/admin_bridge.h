@@ -9,6 +9,7 @@
 #include "admin/common/history_route.h"
 #include "admin/federation/admin_blocks.h"
 #include "admin/federation/admin_siblings.h"
+#include "admin/federation/admin_unshares.h"
 #include "admin/health/admin_alerts.h"
 #include "admin/store/backlog_store.h"
 #include "admin/views/refused_dials.h"
@@ -40,6 +41,7 @@ struct admin_bridge {
     struct admin_alerts alerts;
     struct admin_siblings siblings;
     struct admin_blocks blocks;
+    struct admin_unshares unshares;
     struct reason
         last_alert; /* the last TLS alert from a far bridge that dialed; its link is unknown */
     struct instant last_alert_at;
@@ -213,6 +215,16 @@ void admin_policy_serve_rules(void *self, const struct admin_call *call);
 
 /* ?function=NAME&link=LINK&direction=export|import; admin_policy_explain.c. */
 void admin_policy_serve_explain(void *self, const struct admin_call *call);
+
+/* An item of `differences`, and the member `counts`, of /v1/policy/differences. */
+json_t *admin_policy_describe_difference(
+    const struct rib_difference *item, enum policy_subject subject);
+json_t *admin_policy_describe_counts(const uint64_t counts[RIB_DIFFERENCE_KIND_COUNT]);
+
+/* unshare_routes.c */
+void admin_unshares_serve(void *self, const struct admin_call *call);
+void admin_unshares_serve_preview(void *self, const struct admin_call *call);
+void admin_unshares_serve_change(void *self, const struct admin_call *call);
 
 /* admin_policy_change.c */
 void admin_policy_diff(void *self, const struct admin_call *call);

@@ -195,6 +195,12 @@ bridge_use_block_list(struct bridge *bridge, struct block_list list)
 }
 
 void
+bridge_use_overlays(struct bridge *bridge, struct overlay_source source)
+{
+    bridge->overlays = source;
+}
+
+void
 bridge_note_blocks(struct bridge *bridge)
 {
     collect_blocks(bridge);
@@ -223,6 +229,7 @@ apply_change(
     case LINK_STAYS:
         if (was_reconfigured && !link_is_removed(link)) {
             link_admin_follow_block(bridge, link);
+            bridge->reconfigured |= !link_follow_overlay(bridge, link);
         }
         if (was_reconfigured && !link_is_removed(link) && !bridge->stopping) {
             link_admin_follow_capacity(bridge, link);
@@ -231,6 +238,7 @@ apply_change(
     case LINK_COMES:
         LOG_INFO(bridge->log, "link.added", LOG_SPAN("link", link_name(link)));
         link_admin_start(bridge, link);
+        bridge->reconfigured |= !link_follow_overlay(bridge, link);
         break;
     case LINK_GOES:
         /* Its policy goes too, and so do its exports, bit by bit. */

@@ -13,6 +13,16 @@
 
 struct bridge;
 struct bridge_config;
+struct policy_overlay;
+
+/* The host's stored unshares. `find` lends those of a partner, or sets NULL. false: no memory. */
+struct overlay_source {
+    void *owner;
+    bool (*find)(void *owner, struct span federation, struct policy_overlay **overlay);
+};
+
+/* Before the first step. Each link's policy then stands below its partner's overlay. After a change, call bridge_note_blocks(). */
+void bridge_use_overlays(struct bridge *bridge, struct overlay_source source);
 
 /*
  * Between two steps; links may come only while no reload of policies is under way. `config` is like that of bridge_create(), but for:

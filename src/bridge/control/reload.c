@@ -2,10 +2,11 @@
 /* reload.c - policies change all together, after a look at what that does, or not at all. */
 #include "bridge/control/reload.h"
 
+#include "bridge/control/comparison.h"
 #include "bridge/control/link/link_policy.h"
 #include "bridge/state/bridge_state.h"
 #include "bridge/topics/keep/keep_preview.h"
-#include "bridge/topics/origins/way_views.h"
+#include "policy/policy_overlay.h"
 
 /* Going back needs a little memory; where there is none, it is tried again so much later. */
 #define RETRY_NS (1 * SEC_NS)
@@ -102,86 +103,23 @@ end(struct bridge *bridge, enum reload_outcome outcome)
 
 /* ---- Comparing topics and services ---- */
 
-/* An empty path: the name has no origin. */
-static void
-compare_name(struct reload *reload, const struct rib_comparer *comparer,
-    struct rib_comparison *counted, struct span name, struct text_list path)
-{
-    const struct advertisement named = {
-        .identity.name = name, .origin = path.count > 0 ? path.items[0] : SPAN_NONE, .path = path
-    };
-    struct policy_verdict today;
-    if (policy_evaluate(comparer->in_use, comparer->direction, &named, comparer->now,
-            comparer->scratch, &today) != POLICY_OUT_OF_MEMORY) {
-        rib_count_difference(counted, &reload->differences, comparer->direction, &today,
-            rib_find_difference(comparer, &named, &today));
-    }
-    arena_reset(comparer->scratch);
-}
-
-struct service_comparison {
-    struct reload *reload;
-    const struct rib_comparer *comparer;
-    struct rib_comparison *counted;
-};
-
-static void
-compare_service(void *owner, const struct service_entry *entry)
-{
-    const struct service_comparison *comparison = owner;
-    compare_name(
-        comparison->reload, comparison->comparer, comparison->counted, entry->service, entry->path);
-}
-
-static void
-compare_services(struct bridge *bridge, uint32_t link, const struct rib_comparer *comparer,
-    struct rib_comparison *counted)
-{
-    struct service_comparison comparison = { &bridge->reload, comparer, counted };
-    struct service_walk walk = {
-        .session = link_best_session(bridge_link(bridge, link))->id,
-        .direction = comparer->direction,
-        .has_denied_transit = policy_settings(comparer->wanted)->passes_through,
-        .owner = &comparison,
-        .visit = compare_service,
-    };
-    (void)bridge_walk_services(bridge, &walk, UINT32_MAX);
-}
-
 static void
 compare_section(struct bridge *bridge, uint32_t link, enum policy_subject subject, struct wall now)
 {
     struct reload *reload = &bridge->reload;
-    struct arena scratch;
-    struct rib_comparer comparer = {
-        .in_use = policy_section(rib_policy(bridge->rib, link), subject),
-        .wanted = policy_section(reload->wanted[link], subject),
-        .now = now,
-        .scratch = &scratch,
-    };
-    if (comparer.in_use != comparer.wanted && reload->sections == NULL) {
+    if (policy_section(rib_policy(bridge->rib, link), subject) ==
+        policy_section(reload->wanted[link], subject)) {
+        return;
+    }
+    if (reload->sections == NULL) {
         reload->sections = arena_take(&reload->differences,
             bridge->config.link_room * POLICY_SUBJECT_COUNT * sizeof(*reload->sections));
     }
-    if (comparer.in_use == comparer.wanted || reload->sections == NULL) {
-        return;
+    if (reload->sections != NULL) {
+        comparison_run(bridge, link, subject, reload->wanted[link], now,
+            (struct comparison_result){
+                &reload->sections[link * POLICY_SUBJECT_COUNT + subject], &reload->differences });
     }
-    struct rib_comparison *counted = &reload->sections[link * POLICY_SUBJECT_COUNT + subject];
-    arena_init(&scratch, &bridge->mem);
-    for (; comparer.direction <= POLICY_IMPORT; comparer.direction++) {
-        struct recent_topics recent;
-        bridge_view_recent_topics(bridge, link, comparer.direction, &recent);
-        for (uint32_t i = 0; subject == POLICY_TOPICS && i < recent.count; i++) {
-            const struct recent_topic *seen = &recent.items[i];
-            struct link_way_names names;
-            compare_name(reload, &comparer, counted, seen->topic,
-                bridge_topic_path(bridge, link, comparer.direction, seen, &names));
-        }
-        if (subject == POLICY_SERVICES) {
-            compare_services(bridge, link, &comparer, counted);
-        }
-    }
-    arena_destroy(&scratch);
 }
 
 static void
@@ -240,7 +178,7 @@ all_compared(const struct bridge *bridge)
     return all;
 }
 
-/* Exports and imports count apart, or many of one kind would hide the loss of all of the other. The stricter of both policies holds. */
+/* The stricter of both policies holds. */
 static bool
 is_guarded(struct bridge *bridge, uint32_t link, enum policy_subject subject)
 {
@@ -248,14 +186,8 @@ is_guarded(struct bridge *bridge, uint32_t link, enum policy_subject subject)
     uint32_t now = policy_settings(rib_policy(bridge->rib, link))->withdraw_max_percent;
     uint32_t then = policy_settings(bridge->reload.wanted[link])->withdraw_max_percent;
     bridge->reload.guarded_percent = now < then ? now : then;
-    for (enum policy_direction direction = 0; direction <= POLICY_IMPORT; direction++) {
-        const struct rib_share loss = comparison.losses[direction];
-        if (loss.gone * 100 > loss.accepted * bridge->reload.guarded_percent) {
-            bridge->reload.guarded_direction = direction;
-            return true;
-        }
-    }
-    return false;
+    return comparison_exceeds(
+        &comparison, bridge->reload.guarded_percent, &bridge->reload.guarded_direction);
 }
 
 static bool
@@ -291,7 +223,7 @@ static bool
 replace_all(struct bridge *bridge, struct policy *const *policies)
 {
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        if (policies[i] == rib_policy(bridge->rib, i)) {
+        if (policy_base(policies[i]) == policy_base(rib_policy(bridge->rib, i))) {
             continue;
         }
         struct link *link = bridge_link(bridge, i);
@@ -395,7 +327,7 @@ reload_step(struct bridge *bridge)
         reload->due = INSTANT_NEVER;
         break;
     case RELOAD_COMPARING:
-        if (all_compared(bridge)) {
+        if (all_compared(bridge) && !any_replacing(bridge)) {
             on_compared(bridge);
         }
         break;
@@ -422,13 +354,19 @@ compare_all(struct bridge *bridge, struct policy *const *policies, enum reload_s
 {
     struct reload *reload = &bridge->reload;
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        policy_ref(policies[i]);
+        struct policy *used = rib_policy(bridge->rib, i);
+        struct policy *wanted;
+        if (policy_base(policies[i]) == policy_base(used)) {
+            wanted = policy_ref(used);
+        } else if (!link_overlay_policy(bridge, bridge_link(bridge, i), policies[i], &wanted)) {
+            wanted = policy_ref(policies[i]); /* only the comparison lacks the unshares */
+        }
         policy_unref(reload->wanted[i]);
-        reload->wanted[i] = policies[i];
-        if (policies[i] == rib_policy(bridge->rib, i)) {
+        reload->wanted[i] = wanted;
+        if (wanted == used) {
             rib_forget_candidate(bridge->rib, i);
         } else {
-            rib_compare_policy(bridge->rib, i, policies[i]);
+            rib_compare_policy(bridge->rib, i, wanted);
         }
     }
     forget_sections(bridge);
@@ -441,7 +379,7 @@ bool
 bridge_reload_begin(struct bridge *bridge, const struct reload_request *request)
 {
     struct reload *reload = &bridge->reload;
-    if (is_under_way(reload) || any_replacing(bridge)) {
+    if (is_under_way(reload)) {
         return false;
     }
     compare_all(bridge, request->policies, RELOAD_COMPARING);

@@ -22,6 +22,7 @@
 
 struct bridge;
 struct keep_preview;
+struct policy_overlay;
 
 enum reload_state {
     RELOAD_IDLE = 0,
@@ -104,6 +105,16 @@ void bridge_shadow_refresh(struct bridge *bridge, struct now now);
 /* The differences in one subject, until the next comparison begins. `function` in an item holds the topic or service. */
 struct rib_comparison bridge_comparison(
     const struct bridge *bridge, uint32_t link, enum policy_subject subject);
+
+/* What other stored unshares would change on one link. */
+struct overlay_preview {
+    struct rib_comparison sections[POLICY_SUBJECT_COUNT];
+    bool needs_force; /* more names vanish than guard.withdraw_max allows */
+};
+
+/* In one step, and also during a reload. The differences live in `arena`. false: no memory. */
+MUST_CHECK bool bridge_preview_overlay(struct bridge *bridge, uint32_t link,
+    struct policy_overlay *overlay, struct arena *arena, struct overlay_preview *preview);
 
 /* Read it: state, outcome, due. */
 const struct reload *bridge_reload(const struct bridge *bridge);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rib_read.c - what others read of the RIB: views of what is kept, and walks over the tables. */
 #include "bridge/rib/rib_state.h"
+#include "policy/policy_overlay.h"
 
 struct advertisement
 rib_export_out(const struct rib_export *exported)
@@ -32,16 +33,20 @@ rib_import_out(const struct rib_import *import)
     return kept_view(&import->out);
 }
 
+/* NULL: it is gone. */
+static const struct policy *
+find_policy(const struct rib_link *port, uint32_t policy_number)
+{
+    return policy_number == port->policy_number       ? port->policy
+           : policy_number + 1 == port->policy_number ? port->old /* it was not judged again yet */
+                                                      : NULL;
+}
+
 static struct span
 rule_id_of(const struct rib_link *port, enum policy_direction direction, uint32_t rule,
     uint32_t policy_number)
 {
-    const struct policy *policy = NULL;
-    if (policy_number == port->policy_number) {
-        policy = port->policy;
-    } else if (policy_number + 1 == port->policy_number) {
-        policy = port->old; /* it was not judged again yet */
-    }
+    const struct policy *policy = find_policy(port, policy_number);
     return policy == NULL ? SPAN_NONE : policy_rule_id(policy, direction, rule);
 }
 
@@ -70,9 +75,21 @@ rib_charged_rule_id(
 struct span
 rib_import_rule_id(const struct rib *rib, const struct rib_import *import)
 {
-    return import->asked ? rule_id_of(rib_link_of(rib, import->session), POLICY_IMPORT,
-                               import->rule, import->policy_number)
-                         : SPAN_NONE;
+    if (!import->asked) {
+        return SPAN_NONE;
+    }
+    const struct rib_link *port = rib_link_of(rib, import->session);
+    /* A stored unshare has no rule number. */
+    const struct policy *policy =
+        import->rule == POLICY_NO_RULE ? find_policy(port, import->policy_number) : NULL;
+    if (policy != NULL) {
+        const struct advertisement in = rib_import_in(import);
+        const struct span unshare = policy_overlay_find(policy, POLICY_IMPORT, &in);
+        if (unshare.size > 0) {
+            return unshare;
+        }
+    }
+    return rule_id_of(port, POLICY_IMPORT, import->rule, import->policy_number);
 }
 
 struct function_identity

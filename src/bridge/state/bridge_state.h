@@ -129,6 +129,7 @@ struct bridge {
     bool reconfigured;                   /* the next step is due at once */
     bool are_dials_paused;               /* bridge_note_dials_paused() */
     struct block_list block_list;
+    struct overlay_source overlays; /* zeroed: there are none */
     struct blocked_names blocked;
     bool has_disabled_link; /* some link has bridge_link_config.is_disabled */
     bool names_freed;       /* offers that conflicted may have room now */

@@ -92,20 +92,41 @@ is_plain_unshare(const struct editing *editing, uint32_t rule)
            yaml_find(node_at(editing, rule), "valid") == NULL;
 }
 
-/* The rule of the last unshare of exactly this scope; rule_count() if there is none. */
+static bool
+is_own_unshare(const struct editing *editing, uint32_t rule)
+{
+    const struct policy_scope *scope = &editing->scope;
+    return is_plain_unshare(editing, rule) &&
+           (scope->origin != NULL ? is_only(rule_at(editing, rule)->origins, scope->origin)
+                                  : is_only(rule_at(editing, rule)->functions, scope->pattern));
+}
+
+/* The rule of the last unshare of exactly this scope that holds by itself; rule_count() if there is none. */
 static uint32_t
 find_own_unshare(const struct editing *editing)
 {
-    const struct policy_scope *scope = &editing->scope;
-    for (uint32_t i = 0; i < rule_count(editing); i++) {
-        const struct policy_rule_source *rule = rule_at(editing, i);
-        if (is_plain_unshare(editing, i) &&
-            (scope->origin != NULL ? is_only(rule->origins, scope->origin)
-                                   : is_only(rule->functions, scope->pattern))) {
-            return i;
-        }
+    uint32_t rule = 0;
+    while (rule < rule_count(editing) &&
+           (!is_own_unshare(editing, rule) ||
+               policy_scope_is_copy(&editing->scope, rule_at(editing, rule)))) {
+        rule++;
     }
-    return rule_count(editing);
+    return rule;
+}
+
+/* Remove the rules of exactly this scope that were written for stored unshares. With `keeps_unknown`, only the scope's copies. */
+static bool
+remove_copies(struct editing *editing, bool keeps_unknown)
+{
+    bool done = true;
+    for (uint32_t i = rule_count(editing); done && i-- > 0;) {
+        const struct policy_rule_source *rule = rule_at(editing, i);
+        done = !is_own_unshare(editing, i) ||
+               !(keeps_unknown ? policy_scope_is_copy(&editing->scope, rule)
+                               : policy_id_is_of_stored_unshare(rule->id)) ||
+               editing_step(editing, i, "", NULL);
+    }
+    return done;
 }
 
 /* The first deciding rule that accepts; rule_count() if there is none. */
@@ -340,7 +361,7 @@ explain_rest(struct editing *editing, struct policy_scope scope)
             SPAN_ARGS(scope.cluster.namespace), scope.pattern);
     } else if (local[find_default(editing)]) {
         reason_add(remark,
-            "%s%s; another share, with only these names, would add a rule for all of it",
+            "%s%s; a share with only these names and --force would add a rule for all of it",
             remark->text[0] == '\0' ? "" : "; ",
             accepts ? "the rules accept only a part of it" : "no rule accepts it now");
     } else if (!accepts && remark->text[0] == '\0') {
@@ -357,7 +378,12 @@ add_rule(struct editing *editing, uint32_t place)
 {
     const struct policy_scope scope = local_scope(editing);
     for (uint32_t i = 0; (i = next_meeting(editing, scope, i)) < rule_count(editing); i++) {
+        const struct text_list *origins = &rule_at(editing, i)->origins;
+        const struct span own = editing->edit->federation;
         struct policy_rule_view view;
+        if (scope.is_local && origins->count > 0 && own.size > 0 && !text_list_has(origins, own)) {
+            continue; /* it is for transit alone */
+        }
         if (scope.origin != NULL ||
             !policy_rule_view_init(rule_at(editing, i), scope.direction, &editing->arena, &view) ||
             !policy_rule_is_unconditional(&view)) {
@@ -412,6 +438,9 @@ add_exception(struct editing *editing, uint32_t place)
     }
     for (uint32_t i = place + 1; i < end; i++) {
         const struct policy_rule_source *rule = rule_at(editing, i);
+        if (policy_scope_is_copy(&editing->scope, rule)) {
+            continue;
+        }
         if (policy_rule_is_unshared(rule)
                 ? !is_wider_unshare(editing, i) && policy_scope_meets(&editing->scope,
                                                        editing->edit->loaded, i, editing->edit->mem)
@@ -428,7 +457,7 @@ add_exception(struct editing *editing, uint32_t place)
     note_lifted(editing, place);
     /* The conditions of a rule for the whole scope hold for the exception too. */
     const struct policy_scope own = local_scope(editing);
-    bool may_add = local[end];
+    bool may_add = local[end] && !editing->terms.adds_no_rule;
     for (uint32_t i = 0; may_add && i < end; i++) {
         const struct policy_rule_source *rule = rule_at(editing, i);
         may_add = rule->action != POLICY_ACCEPT ||
@@ -466,7 +495,7 @@ widen(struct editing *editing)
             return has_any_option(&editing->terms) || add_exception(editing, i);
         }
     }
-    return !decides[end] || add_rule(editing, end);
+    return !decides[end] || editing->terms.adds_no_rule || add_rule(editing, end);
 }
 
 static bool
@@ -503,7 +532,8 @@ apply_terms_to_all(struct editing *editing)
 static bool
 check_prefix_in_use(struct editing *editing)
 {
-    if (editing->terms.prefix == NULL) {
+    if (editing->terms.prefix == NULL || editing->terms.is_stopped) {
+        editing->may_rename = true;
         return true;
     }
     const bool *decides = find_deciders(editing, editing->scope);
@@ -529,9 +559,10 @@ share(struct editing *editing)
     bool undoes = !keeps_reach && state.is_unshared;
     /* An unshare of 0.7.0 has deleted the accepting rules, so there may be none to return to. */
     bool widens = !keeps_reach && !(undoes && state.has_rules);
-    editing->edit->requested = widens ? local_scope(editing) : editing->scope;
+    editing->edit->requested =
+        widens && !terms->adds_no_rule ? local_scope(editing) : editing->scope;
     editing->edit->requested.cluster = editing->cluster;
-    if (!check_prefix_in_use(editing)) {
+    if (!check_prefix_in_use(editing) || (!keeps_reach && !remove_copies(editing, true))) {
         return false;
     }
     if (undoes) {
@@ -545,7 +576,7 @@ share(struct editing *editing)
     if (!crosses && turns_on) {
         reason_add(&editing->edit->remark, "; --cache, --keep and --replies do not change that");
     }
-    return crosses || undoes;
+    return crosses || undoes || terms->adds_no_rule;
 }
 
 static bool
@@ -581,6 +612,10 @@ first_ever_accepting(struct editing *editing, uint32_t first)
 static bool
 unshare(struct editing *editing)
 {
+    /* A copy holds nothing once its unshare is lifted, which a command without a bridge cannot know. */
+    if (editing->stored_id == NULL && !remove_copies(editing, false)) {
+        return false;
+    }
     const bool *decides = find_deciders(editing, before_unshares(editing->scope));
     if (decides == NULL) {
         return false;
@@ -655,9 +690,10 @@ policy_edit_explain(struct policy_edit *edit, struct policy_scope scope)
 }
 
 bool
-policy_edit_unshare(struct policy_edit *edit, struct policy_scope scope)
+policy_edit_unshare(struct policy_edit *edit, struct policy_scope scope, const char *stored_id)
 {
     /* The rule must still hold when the servers change their version. */
     scope.cluster.names = POLICY_NAMES_UNKNOWN;
-    return run(&(struct editing){ .edit = edit, .scope = scope }, unshare);
+    scope.stored = NULL; /* the copy of an earlier unshare serves for this one too */
+    return run(&(struct editing){ .edit = edit, .scope = scope, .stored_id = stored_id }, unshare);
 }

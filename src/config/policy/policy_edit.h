@@ -21,12 +21,16 @@ struct policy_edit_terms {
     const char *keep;   /* keep.for */
     bool replies;
     bool keeps_reach; /* accept nothing more, even if nothing of the scope crosses */
+    bool
+        is_stopped; /* a stored unshare holds back the whole scope, so none of its names is in use */
+    bool adds_no_rule; /* only undo the unshares in the file, and give back what its rules accept */
 };
 
 struct policy_edit {
     /* The result so far, whose documents have the texts. The caller loads the first one from `mem`, and frees the last. */
     struct policy_yaml *loaded;
     struct mem *mem;
+    struct span federation; /* our own, which a policy need not name; or empty */
     /* Why the last call has failed. After a successful share: why a part does not cross. */
     struct reason remark;
     /* After a successful share: the rules whose conditions its new rule gets around, or nothing. */
@@ -50,7 +54,7 @@ struct policy_edit_state policy_edit_find_state(
     struct policy_edit *edit, struct policy_scope scope);
 
 /*
- * Do the first of these that applies, and give the terms to what is then accepted:
+ * Remove the copies of the scope's stored unshares, unless it keeps its reach. Then do the first of these that applies, and give the terms to what is then accepted:
  *
  * - With cache, keep or replies for a scope that has a rule or is unshared, accept nothing more.
  * - Undo the last policy_edit_unshare() of this scope.
@@ -65,7 +69,14 @@ MUST_CHECK bool policy_edit_share(
 /* Set the remark to why a part of the scope does not cross. Returns whether another part does. */
 bool policy_edit_explain(struct policy_edit *edit, struct policy_scope scope);
 
-/* Put a rejecting rule above the rules that accept a part of the scope. These stay as they are. */
-MUST_CHECK bool policy_edit_unshare(struct policy_edit *edit, struct policy_scope scope);
+/* An id for a stored unshare of the scope, which is unique if `number` is random. */
+struct reason policy_edit_name_unshare(const struct policy_scope *scope, uint64_t number);
+
+/*
+ * Put a rejecting rule above the rules that accept a part of the scope. These stay as they are. With `stored_id`, the rule is the copy
+ * of that unshare. Without it, the rule holds by itself, and takes the place of any such copy.
+ */
+MUST_CHECK bool policy_edit_unshare(
+    struct policy_edit *edit, struct policy_scope scope, const char *stored_id);
 
 #endif

@@ -112,12 +112,12 @@ has_id(const struct editing *editing, const char *id)
     return is_taken;
 }
 
-/* An unused id of `start` and the words of the scope: stock.* gives "stock". */
+/* `start` and the words of the scope: stock.* gives "stock". */
 static struct reason
-choose_id(const struct editing *editing, const char *start)
+name_scope(const struct policy_scope *scope, const char *start)
 {
-    const char *origin = editing->scope.origin;
-    const char *name = origin != NULL ? origin : editing->scope.pattern;
+    const char *origin = scope->origin;
+    const char *name = origin != NULL ? origin : scope->pattern;
     struct reason words = { "" };
     struct reason id;
     for (size_t i = 0; name[i] != '\0' && i < ID_NAME_SIZE_MAX; i++) {
@@ -128,6 +128,24 @@ choose_id(const struct editing *editing, const char *start)
     }
     reason_set(&id, "%s%s%s", start, origin != NULL ? "transit-" : "",
         words.text[0] == '\0' ? "names" : words.text);
+    return id;
+}
+
+struct reason
+policy_edit_name_unshare(const struct policy_scope *scope, uint64_t number)
+{
+    struct reason id = name_scope(scope, POLICY_UNSHARED_PREFIX);
+    id.text[POLICY_YAML_ID_SIZE_MAX - POLICY_UNSHARED_DIGITS - 1] = '\0';
+    reason_add(&id, ".%0*" PRIx64, (int)POLICY_UNSHARED_DIGITS,
+        number >> (64 - 4 * POLICY_UNSHARED_DIGITS));
+    return id;
+}
+
+/* An unused id that begins with name_scope(). */
+static struct reason
+choose_id(const struct editing *editing, const char *start)
+{
+    struct reason id = name_scope(&editing->scope, start);
     size_t size = strlen(id.text);
     for (unsigned number = 2; has_id(editing, id.text); number++) {
         id.text[size] = '\0';
@@ -152,7 +170,7 @@ editing_insert_rule(
     const struct reason id =
         choose_id(editing, action == POLICY_REJECT ? POLICY_UNSHARED_PREFIX : "");
     const struct policy_draft draft = { .subject = editing->scope.subject,
-        .id = id.text,
+        .id = editing->stored_id != NULL ? editing->stored_id : id.text,
         .pattern = editing->scope.pattern,
         .origin = editing->scope.origin,
         .prefix = prefix,

@@ -14,6 +14,7 @@ struct editing {
     struct policy_scope scope;
     struct policy_cluster cluster; /* of a share, whose `scope` has none */
     struct policy_edit_terms terms;
+    const char *stored_id; /* of an unshare's new rule; NULL: one is chosen */
     struct arena arena;
     bool may_rename;     /* the rules in use have the wanted prefix already */
     bool keeps_comments; /* a step fails if it would remove one */

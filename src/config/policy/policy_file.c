@@ -23,13 +23,29 @@ measure(struct policy_file *file)
     }
 }
 
-/* The order of items counts; the order of keys does not. `seed` stands for the place of the node. */
+static bool
+is_copy_of_stored_unshare(const struct yaml_node *item)
+{
+    const struct yaml_node *id = item->kind == YAML_MAPPING ? yaml_find(item, "id") : NULL;
+    const struct yaml_node *action = id == NULL ? NULL : yaml_find(item, "action");
+    return action != NULL && strcmp(action->text, "reject") == 0 &&
+           policy_id_is_of_stored_unshare(span_from_text(id->text));
+}
+
+/*
+ * The order of items counts; the order of keys does not. `seed` stands for the place of the node. The copy of a stored unshare does
+ * not count, since a sibling has that unshare without it.
+ */
 static uint64_t
 hash_node(const struct yaml_node *node, uint64_t seed)
 {
     uint64_t hash = hash_bytes(&(struct hash_key){ .k0 = seed }, span_from_text(node->text));
+    uint64_t position = 0;
     for (const struct yaml_node *item = node->first; item != NULL; item = item->next) {
-        const struct hash_key place = { seed, item->key == NULL ? item->position + 1 : 0 };
+        if (is_copy_of_stored_unshare(item)) {
+            continue;
+        }
+        const struct hash_key place = { seed, item->key == NULL ? ++position : 0 };
         const char *key = item->key == NULL ? "" : item->key->text;
         if (node->parent != NULL || strcmp(key, "define") == 0 || policy_yaml_holds_rules(key)) {
             hash += hash_node(item, hash_bytes(&place, span_from_text(key)));
@@ -62,7 +78,8 @@ list_unshares(struct policy_file *file, enum policy_subject subject)
          i < section->rule_count[POLICY_EXPORT] && file->unshare_count < POLICY_FILE_UNSHARES_MAX;
          i++) {
         const struct policy_rule_source *rule = &section->rules[POLICY_EXPORT][i];
-        if (!policy_rule_is_unshared(rule) || rule->functions.count + rule->origins.count != 1) {
+        if (!policy_rule_is_unshared(rule) || policy_id_is_of_stored_unshare(rule->id) ||
+            rule->functions.count + rule->origins.count != 1) {
             continue;
         }
         struct policy_file_unshare *list =

@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "config/policy/policy_yaml_keys.h"
 #include "policy/pattern_search.h"
+#include "policy/policy_overlay.h"
 #include "policy/prove/prove_qualified.h"
 
 struct policy_scope_rules
@@ -28,6 +29,19 @@ policy_scope_rule_node(
     const struct policy_scope *scope, const struct policy_yaml *loaded, uint32_t rule)
 {
     return loaded->file->sections[scope->subject].sides[scope->direction].rules[rule].yaml;
+}
+
+bool
+policy_scope_is_copy(const struct policy_scope *scope, const struct policy_rule_source *rule)
+{
+    return rule->action == POLICY_REJECT && policy_overlay_replaces(scope->stored, rule->id);
+}
+
+static bool
+skips(const struct policy_scope *scope, const struct policy_rule_source *rule)
+{
+    return (scope->skips_unshared && policy_rule_is_unshared(rule)) ||
+           policy_scope_is_copy(scope, rule);
 }
 
 /* ---- Probes ---- */
@@ -124,7 +138,7 @@ add_qualified_deciders(struct probe *probe, const struct policy_rule_source *mat
     const struct policy_border border = policy_assert_border(probe->loaded, scope->since);
     bool *is_skipped = arena_take(probe->arena, rules.count * sizeof(*is_skipped));
     for (uint32_t i = 0; is_skipped != NULL && i < rules.count; i++) {
-        is_skipped[i] = scope->skips_unshared && policy_rule_is_unshared(&rules.items[i]);
+        is_skipped[i] = skips(scope, &rules.items[i]);
     }
     /* In transit, the same names have one spelling. */
     if (scope->is_local && !policy_cluster_may_be_bare(scope->cluster)) {
@@ -150,7 +164,7 @@ policy_scope_find_deciders(
     }
     for (uint32_t i = 0; i <= rules.count; i++) {
         const struct policy_rule_source *source = i < rules.count ? &rules.items[i] : &everything;
-        if (!scope->skips_unshared || !policy_rule_is_unshared(source)) {
+        if (!skips(scope, source)) {
             positions[probe.count] = i;
             probe_add(&probe, source)->action = POLICY_ACCEPT;
         }

@@ -5,6 +5,8 @@
 
 #include "config/policy/policy_yaml.h"
 
+struct policy_overlay;
+
 /* Either `pattern` or `origin` is set. */
 struct policy_scope {
     enum policy_subject subject;
@@ -13,7 +15,9 @@ struct policy_scope {
     const char *origin;  /* all names of this federation */
     bool is_local;       /* of an export: only what our own cluster serves */
     bool skips_unshared; /* decide as if the rules of `unshare` were absent */
-    struct wall since;   /* earlier times do not count */
+    const struct policy_overlay
+        *stored;       /* deciders leave out the copies of these unshares; or NULL */
+    struct wall since; /* earlier times do not count */
     struct policy_cluster
         cluster; /* for deciders and policy_scope_prove_closed(); zeroed: of MPREG 0.1 */
 };
@@ -25,6 +29,9 @@ struct policy_scope_rules {
 };
 struct policy_scope_rules policy_scope_rules(
     const struct policy_scope *scope, const struct policy_yaml *loaded);
+
+/* Whether the rule is the copy of one of the scope's stored unshares. */
+bool policy_scope_is_copy(const struct policy_scope *scope, const struct policy_rule_source *rule);
 
 /* One of these rules as it is written, with aliases and definitions expanded. */
 const struct yaml_node *policy_scope_rule_node(

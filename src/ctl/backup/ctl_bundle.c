@@ -169,3 +169,38 @@ bundle_read_blocks(struct state_db *db, json_t *blocks)
     json_decref(shared);
     return done;
 }
+
+json_t *
+bundle_make_decisions(void)
+{
+    return json_pack("{s:{},s:{},s:{}}", "disabled_links", "partner_blocks", "unshares");
+}
+
+bool
+bundle_read_decisions(struct state_db *db, json_t *decisions)
+{
+    const char *name = NULL;
+    json_t *value = NULL;
+    bool done = true;
+    json_object_foreach(decisions, name, value)
+    {
+        done = done && bundle_read_setting(db, name, value);
+    }
+    /* A restore opens no link that its output lists as disabled. */
+    json_object_foreach(
+        json_object_get(json_object_get(decisions, "partner_blocks"), "set"), name, value)
+    {
+        (void)json_object_del(value, "ended");
+    }
+    return done;
+}
+
+bool
+bundle_has_decisions(const json_t *decisions)
+{
+    return json_object_size(json_object_get(decisions, "disabled_links")) +
+               json_object_size(
+                   json_object_get(json_object_get(decisions, "partner_blocks"), "set")) +
+               json_object_size(json_object_get(decisions, "unshares")) >
+           0;
+}

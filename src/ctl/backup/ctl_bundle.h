@@ -42,6 +42,11 @@ MUST_CHECK bool bundle_read_blocks(struct state_db *db, json_t *blocks);
 /* Add the members of a stored setting to an object, after bundle_read_blocks() has opened the database. */
 MUST_CHECK bool bundle_read_setting(struct state_db *db, const char *name, json_t *members);
 
+/* What a restore keeps of this host's state: its disabled links, blocks and unshares, as settings for inbox_write(). */
+MUST_CHECK json_t *bundle_make_decisions(void);
+MUST_CHECK bool bundle_read_decisions(struct state_db *db, json_t *decisions);
+bool bundle_has_decisions(const json_t *decisions);
+
 /* Adapt the configuration in the bundle to `folder`, the command line and a sibling's name. *state_dir is empty if it has none. */
 MUST_CHECK bool bundle_move(const struct peering *peer, const struct bundle *bundle,
     const char *folder, struct ctl_path *state_dir);

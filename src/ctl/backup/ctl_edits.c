@@ -3,7 +3,6 @@
 #include "ctl/backup/ctl_edits.h"
 
 #include "host/system/whole_file.h"
-#include "policy/policy_unshared.h"
 
 /* The policy's own or included document that was read from `path`, or NULL. */
 static const struct yaml_doc *
@@ -87,64 +86,4 @@ ctl_edits_check_no_draft(
     }
     config_bridge_free(present.config);
     return is_clear;
-}
-
-static bool
-has_unshare(const struct yaml_doc *doc)
-{
-    const struct span text = doc == NULL ? SPAN("") : yaml_doc_text(doc);
-    return memmem(text.data, text.size, POLICY_UNSHARED_PREFIX, strlen(POLICY_UNSHARED_PREFIX)) !=
-           NULL;
-}
-
-json_t *
-ctl_edits_find_unshares(const struct peering *peer, const json_t *paths)
-{
-    json_t *unshares = json_array();
-    struct config_bridge *config =
-        json_array_size(paths) == 0 ? NULL : ctl_edits_load_present(peer);
-    const struct policy_set_bridge *bridge = config == NULL ? NULL : config->policy_set.bridge;
-    json_t *names = json_array();
-    for (size_t i = 0; bridge != NULL && i < bridge->link_count; i++) {
-        const struct policy_set_link *link = &bridge->links[i];
-        (void)json_array_append_new(names, json_string(link->name));
-        CTL_EACH (path, paths) {
-            if (has_unshare(find_doc(config->policy_set.of_link[i], json_string_value(path)))) {
-                (void)json_array_append_new(
-                    unshares, json_pack("{s:s,s:s?,s:O,s:O}", "link", link->name, "federation",
-                                  link->federation, "path", path, "former_links", names));
-            }
-        }
-    }
-    json_decref(names);
-    config_bridge_free(config);
-    return unshares;
-}
-
-/* Whether `link` is the unshare's own, or a new one to the same partner, as after a rename. */
-static bool
-is_bound_by(const struct policy_set_link *link, const json_t *unshare)
-{
-    return ctl_is(unshare, "link", link->name) ||
-           (ctl_is(unshare, "federation", link->federation) &&
-               !peering_has_text(ctl_at(unshare, "former_links"), link->name));
-}
-
-bool
-ctl_edits_check_unshares(const struct peering *peer, const json_t *unshares)
-{
-    const struct policy_set *set = &peer->config->policy_set;
-    CTL_EACH (one, unshares) {
-        for (size_t i = 0; i < set->bridge->link_count; i++) {
-            if (is_bound_by(&set->bridge->links[i], one) && set->of_link[i] != NULL &&
-                find_doc(set->of_link[i], ctl_text(one, "path")) == NULL) {
-                return peering_fail(peer,
-                    "nothing was changed: %s was edited here and holds an unshare, but link %s "
-                    "would not use that file; repeat the unshare at the source if it "
-                    "should hold, and add --force",
-                    ctl_text(one, "path"), set->bridge->links[i].name);
-            }
-        }
-    }
-    return true;
 }

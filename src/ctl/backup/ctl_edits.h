@@ -18,10 +18,4 @@ bool ctl_edits_is_policy(const struct config_bridge *config, const char *path);
 MUST_CHECK bool ctl_edits_check_no_draft(
     const struct peering *peer, const char *sibling, const json_t *paths, const json_t *synced);
 
-/* Before an update: list the edited `paths` that hold an unshare, with the links that use them. */
-MUST_CHECK json_t *ctl_edits_find_unshares(const struct peering *peer, const json_t *paths);
-
-/* Refuse the updated peer->config if such a link, or a new one to its partner, lacks that file. */
-MUST_CHECK bool ctl_edits_check_unshares(const struct peering *peer, const json_t *unshares);
-
 #endif

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "admin/common/admin_json.h"
+#include "admin/common/inbox_json.h"
 #include "base/sha256.h"
 #include "ctl/backup/ctl_bundle.h"
 #include "ctl/backup/ctl_edits.h"
@@ -41,13 +42,13 @@ struct restore {
     json_t *unchanged;      /* [NAME] that only get their permissions */
     json_t *edited;         /* [PATH] that differ from the bundle, and stay */
     json_t *synced;         /* [PATH] of the files that the source has, or had at the last update */
-    json_t *own;            /* [PATH] that were edited here, also those that the update removes */
     int lock;               /* of state_dir, or -1 */
     json_t *digests;        /* {NAME: digest} for the next record */
     json_t *changes;        /* [NAME] to write, or to remove if the bundle lacks it */
-    json_t *lost;           /* disabled links that the bundle lacks */
-    json_t *problems;       /* [TEXT] why the result cannot work */
-    json_t *blocked;        /* disabled links of the sibling, which an update leaves alone */
+    json_t *lost;           /* disabled links that the bundle lacks, and that no state will keep */
+    json_t *decisions; /* this host's settings that outlast its state; NULL: that is not replaced */
+    json_t *problems;  /* [TEXT] why the result cannot work */
+    json_t *blocked;   /* disabled links of this host, which stay so */
 };
 
 static struct ctl_path
@@ -147,7 +148,7 @@ prepare(struct restore *restore)
     return bundle_move(peer, &restore->bundle, restore->folder.text, &restore->state_dir);
 }
 
-/* Lock the state that is to be replaced, as a bridge does, and note its blocks. */
+/* Lock the state that is to be replaced, as a bridge does, and note its blocks and unshares. */
 static bool
 take_state(struct restore *restore)
 {
@@ -168,9 +169,11 @@ take_state(struct restore *restore)
             "nothing was changed: a bridge runs with the state_dir %s; stop it first",
             db.directory);
     }
+    restore->decisions = restore->is_update ? NULL : bundle_make_decisions();
     if (state_db_exists(&db) &&
-        !bundle_read_blocks(&db, restore->is_update ? restore->blocked : restore->lost)) {
-        ctl_warn(restore->peer->ctl, "the blocks here are unknown: %s", db.fault.text);
+        !(bundle_read_blocks(&db, restore->blocked) &&
+            (restore->is_update || bundle_read_decisions(&db, restore->decisions)))) {
+        ctl_warn(restore->peer->ctl, "the blocks and unshares here are unknown: %s", db.fault.text);
     }
     state_db_close(&db);
     return true;
@@ -202,9 +205,6 @@ compare(struct restore *restore, const char *name)
     bool is_kept = strcmp(here, wanted) != 0 && !may_change && strcmp(wanted, last) != 0;
     if (strcmp(here, wanted) != 0 && !may_change) {
         (void)json_array_append_new(restore->edited, json_string(path.text));
-    }
-    if (!peer->force && strcmp(here, wanted) != 0 && strcmp(here, last) != 0) {
-        (void)json_array_append_new(restore->own, json_string(path.text));
     }
     if (is_kept) {
         (void)json_array_append_new(peer->kept, json_string(path.text));
@@ -339,8 +339,8 @@ replaces_link_file(const struct restore *restore)
 }
 
 /*
- * Work out which blocks the restore ends. A block is stored, or is `enabled: false` in a file, and
- * either kind in the bundle keeps the link disabled.
+ * Work out which links are disabled after the restore. An `enabled: false` in a file that it replaces becomes a stored block, and is
+ * lost only where no state is restored.
  */
 static void
 plan_blocks(struct restore *restore)
@@ -368,6 +368,13 @@ plan_blocks(struct restore *restore)
     json_object_foreach(blocks, name, value)
     {
         (void)json_object_del(restore->lost, name);
+    }
+    if (restore->decisions != NULL) {
+        (void)json_object_update(blocks, restore->blocked);
+        (void)json_object_update(blocks, restore->lost);
+        (void)json_object_update(
+            json_object_get(restore->decisions, "disabled_links"), restore->lost);
+        (void)json_object_clear(restore->lost);
     }
 }
 
@@ -482,6 +489,15 @@ write_files(struct restore *restore)
         }
     }
     return true;
+}
+
+/* If the restore is undone, the bridge finds nothing new in them. */
+static bool
+keep_decisions(const struct restore *restore)
+{
+    return !bundle_has_decisions(restore->decisions) ||
+           inbox_write(restore->state_dir.text, restore->decisions) ||
+           ctl_fail_path(restore->peer->ctl, "write into", restore->state_dir.text);
 }
 
 struct issuer_check {
@@ -667,13 +683,12 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
     (void)printf("Disabled links: %s\nLinks that are enabled again: %s\n%s%s\n",
         list_links(ctl_at(restore->bundle.head, "blocks"), NULL).text,
         list_links(restore->lost, NULL).text,
-        restore->sibling[0] != '\0'
-            ? ""
-            : "Blocks and removals of partners after that time are missing. Repeat them before the "
-              "start.\nA block "
-              "that was made with --all returns by itself if a sibling knows it.\nUsage and the "
-              "counts of publications return to that time too.\nThe policies are those of that "
-              "time. Repeat each later unshare with --files-only, before a start or sync.\n",
+        restore->sibling[0] != '\0' ? ""
+                                    : "Later blocks and unshares stay if this host or a sibling "
+                                      "has them. Repeat the others, and "
+                                      "each later removal of a partner, before the start.\nThe "
+                                      "policies, the usage and the counts of "
+                                      "publications are those of that time.\n",
         json_array_size(restore->problems) == 0
             ? "Start the bridge."
             : "Correct what cannot work before you start the bridge.");
@@ -805,7 +820,6 @@ bundle_restore(struct peering *peer)
         .changes = json_array(),
         .unchanged = json_array(),
         .edited = json_array(),
-        .own = json_array(),
         .synced = json_array(),
         .problems = json_array(),
         .blocked = json_object(),
@@ -816,14 +830,13 @@ bundle_restore(struct peering *peer)
     bool is_planned = is_read && prepare(&restore) && take_state(&restore) && plan(&restore) &&
                       (!restore.is_update || ctl_edits_check_no_draft(peer, restore.sibling,
                                                  restore.edited, restore.synced));
-    json_t *unshares = is_planned ? ctl_edits_find_unshares(peer, restore.own) : NULL;
-    if (is_planned && !peer->is_dry && write_files(&restore) && make_certificate(&restore)) {
+    if (is_planned && !peer->is_dry && write_files(&restore) && make_certificate(&restore) &&
+        keep_decisions(&restore)) {
         peer->config = peering_load_config(peer);
     }
-    enum peering_reload reload = peer->config == NULL || !ctl_edits_check_unshares(peer, unshares)
-                                     ? PEERING_REFUSED
-                                 : restore.is_update ? peering_apply(peer, NULL)
-                                                     : PEERING_NOT_RUNNING;
+    enum peering_reload reload = peer->config == NULL ? PEERING_REFUSED
+                                 : restore.is_update  ? peering_apply(peer, NULL)
+                                                      : PEERING_NOT_RUNNING;
     if (is_planned && peer->is_dry) {
         code = report_plan(&restore);
         ctl_changes_undo(&peer->changes); /* prepare() may have made the folder */
@@ -845,9 +858,8 @@ bundle_restore(struct peering *peer)
     json_decref(restore.blocked);
     json_decref(restore.unchanged);
     json_decref(restore.edited);
-    json_decref(restore.own);
     json_decref(restore.synced);
-    json_decref(unshares);
+    json_decref(restore.decisions);
     json_decref(restore.old_links);
     peer->ctl->former_token = NULL;
     peer->ctl->former_admin = NULL;

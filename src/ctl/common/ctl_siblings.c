@@ -164,6 +164,7 @@ ctl_siblings_trim(json_t *bridge)
 {
     (void)json_object_del(bridge, "partners");
     (void)json_object_del(bridge, "blocks");
+    (void)json_object_del(bridge, "unshares");
     (void)json_object_del(bridge, "findings");
     (void)json_object_del(bridge, "carries");
     (void)json_object_del(bridge, "silences");

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_peer_config.c - loads the configuration without the secrets that a command does not need. */
-#include <stdlib.h>
+#include "ctl/peer/ctl_peer_config.h"
 
-#include "ctl/peer/ctl_peer.h"
+#include <stdlib.h>
 
 /* Whether `error` is about the file that `key` of `group` names. `path` is NULL if the key itself is wrong. */
 static bool
@@ -123,28 +123,16 @@ is_about_service_variable(
                                      : is_below(node, needed_by_none, COUNT_OF(needed_by_none));
 }
 
-/* Whether `error` lies outside the files that name the bridge, its links and their policies. */
-static bool
-is_in_other_file(const struct yaml_error *error, const struct config_bridge *config)
-{
-    bool is_other = strcmp(error->place.file, yaml_doc_name(config->doc)) != 0;
-    for (size_t i = 0; is_other && i < config->peers.count; i++) {
-        is_other = strcmp(error->place.file, yaml_doc_name(config->peers.docs[i])) != 0;
-    }
-    return is_other;
-}
-
 struct config_bridge *
-peering_load_config(const struct peering *peer)
+peering_load_faulty_config(
+    const struct peering *peer, struct yaml_errors *relevant, struct reason *fault)
 {
     static struct yaml_errors errors;
-    static struct yaml_errors relevant;
     /* A repository lacks the private keys and tokens, or holds them encrypted. */
     bool omits_secrets = peer->files_only && !peer->has_bundle;
     size_t secret_count = 0;
     size_t excused_count = 0;
     yaml_errors_init(&errors);
-    yaml_errors_init(&relevant);
     struct config_bridge *config = config_bridge_load(
         peer->config_file, CONFIG_LOAD_LENIENTLY, &yaml_process_environment, &errors);
     for (size_t i = 0; i < errors.count; i++) {
@@ -152,27 +140,44 @@ peering_load_config(const struct peering *peer)
         bool may_excuse = config != NULL && has_all_names(config) && error->severity == YAML_ERROR;
         bool is_secret = may_excuse && is_about_secret(error, config);
         if ((is_secret && omits_secrets) ||
-            (may_excuse && peer->excuses_other_files &&
-                (is_secret || is_in_other_file(error, config))) ||
             (may_excuse && is_about_service_variable(peer, error, config))) {
             excused_count++;
             continue;
         }
         secret_count += is_secret;
-        yaml_errors_add(&relevant, error->severity, error->place, "%s", error->message);
-        yaml_errors_hint(&relevant, "%s", error->hint);
+        yaml_errors_add(relevant, error->severity, error->place, "%s", error->message);
+        yaml_errors_hint(relevant, "%s", error->hint);
     }
     if (config == NULL || errors.error_count > excused_count) {
         bool lacks_only_secrets =
             !peer->has_bundle && secret_count == errors.error_count - excused_count;
-        relevant.more = errors.more;
-        yaml_errors_print(&relevant, stderr);
-        (void)ctl_fail(peer->ctl, "nothing was changed: the configuration has errors%s",
+        relevant->more = errors.more;
+        reason_set(fault, "the configuration has errors%s",
             lacks_only_secrets ? "; in a folder without keys and tokens, add --files-only" : "");
+    } else {
+        yaml_errors_destroy(relevant); /* they are warnings */
+    }
+    yaml_errors_destroy(&errors);
+    if (config != NULL && !has_all_names(config)) {
+        config_bridge_free(config);
+        return NULL;
+    }
+    return config;
+}
+
+struct config_bridge *
+peering_load_config(const struct peering *peer)
+{
+    static struct yaml_errors errors;
+    struct reason fault = { "" };
+    yaml_errors_init(&errors);
+    struct config_bridge *config = peering_load_faulty_config(peer, &errors, &fault);
+    if (fault.text[0] != '\0') {
+        yaml_errors_print(&errors, stderr);
+        (void)ctl_fail(peer->ctl, "nothing was changed: %s", fault.text);
         config_bridge_free(config);
         config = NULL;
     }
-    yaml_errors_destroy(&relevant);
     yaml_errors_destroy(&errors);
     return config;
 }

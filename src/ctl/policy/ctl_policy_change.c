@@ -266,6 +266,20 @@ print_sync_obstacle(const struct ctl *ctl, const json_t *policy)
     }
 }
 
+void
+ctl_policy_warn_of_overruled(const struct ctl *ctl)
+{
+    struct ctl quiet = *ctl;
+    quiet.quiet = true;
+    json_t *answer = ctl_get(&quiet, "/v1/unshares", "overruled=1");
+    CTL_EACH (one, ctl_at(answer, "overruled")) {
+        ctl_warn(ctl, "an unshare overrules rule '%s' of link %s: the %s was %s",
+            ctl_text(one, "rule"), ctl_text(one, "link"), ctl_text(one, "names"),
+            ctl_text(one, "reason"));
+    }
+    json_decref(answer);
+}
+
 int
 ctl_policy_change_run(const struct ctl *ctl, json_t *body)
 {
@@ -281,6 +295,7 @@ ctl_policy_change_run(const struct ctl *ctl, json_t *body)
         code = tell(ctl, policy, strcmp(verb, "rollback") == 0, differences);
     }
     if (code == APP_OK) {
+        ctl_policy_warn_of_overruled(ctl);
         json_t *siblings = ctl_carry_find_differing(ctl, CTL_CARRY_POLICIES);
         json_t *status = json_object_size(siblings) == 0 ? NULL : ctl_get(ctl, "/v1/status", NULL);
         const json_t *differing = ctl_at(status, "state.policy_differs");

@@ -53,6 +53,9 @@ int ctl_policy_change_compare(const struct ctl *ctl);
  */
 int ctl_policy_change_run(const struct ctl *ctl, json_t *body);
 
+/* After a change: name the rules in use that accept what is unshared. */
+void ctl_policy_warn_of_overruled(const struct ctl *ctl);
+
 struct ctl_reload_request {
     const char *author;
     bool force; /* ignore guard.withdraw_max */

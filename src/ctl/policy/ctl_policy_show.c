@@ -21,6 +21,9 @@ print_show(const json_t *answer)
     static const struct ctl_column columns[] = { { "POLICY", "policy", 0 }, { "FILE", "file", 0 },
         { "LINKS", "links", 0 }, { "EXPORT RULES", "rules.export", 0 },
         { "IMPORT RULES", "rules.import", 0 }, { 0 } };
+    static const struct ctl_column unshare_columns[] = { { "PARTNER", "partner", 0 },
+        { "UNSHARED", "names", 0 }, { "AUTHOR", "author", 0 }, { "BRIDGE", "bridge", 0 },
+        { "SINCE", "at", 0 }, { 0 } };
     struct ctl_policy_outcome outcome = ctl_policy_outcome(answer, log_sink_now().wall);
     /* An unconfirmed change has no version yet. The answer describes the one that it would return to. */
     json_t *rows = ctl_is(answer, "reload.state", "confirming")
@@ -30,6 +33,10 @@ print_show(const json_t *answer)
     ctl_print_rows(rows, version_columns, false);
     json_decref(rows);
     ctl_print_rows(ctl_at(answer, "policies"), columns, true);
+    if (json_array_size(ctl_at(answer, "unshares")) > 0) {
+        (void)putchar('\n');
+        ctl_print_rows(ctl_at(answer, "unshares"), unshare_columns, false);
+    }
     if (outcome.end == CTL_POLICY_UNCONFIRMED) {
         (void)printf("\n%s\n", outcome.text.text);
     }

@@ -253,6 +253,9 @@ reload(const struct ctl *ctl, const struct ctl_policy_change *change)
         json_t *siblings =
             status == NULL ? NULL : ctl_carry_find_differing(ctl, CTL_CARRY_POLICIES);
         code = tell(ctl, answer, differences, status, json_object_size(siblings) > 0);
+        if (status != NULL) {
+            ctl_policy_warn_of_overruled(ctl);
+        }
         if (ctl_carry_print_differing(ctl, ctl_local_config_file(ctl), siblings)) {
             ctl_carry_print_obstacle(
                 ctl_at(status, "state.policy_differs"), ctl->json ? stderr : stdout);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_share.c - the steps of share and unshare: edit in memory, check, ask, write, reload, and tell the siblings and the partner's operator. */
+/* ctl_share.c - the steps of share and unshare: edit in memory, check, ask, store, write, reload, and tell the siblings and the partner's operator. */
 #include "ctl/share/ctl_share.h"
 
 #include <stdlib.h>
@@ -10,11 +10,37 @@
 #include "ctl/common/ctl_carry.h"
 #include "ctl/ctl_commands.h"
 #include "ctl/peer/ctl_peer.h"
+#include "ctl/peer/ctl_peer_config.h"
 #include "ctl/policy/ctl_policy_change.h"
 #include "ctl/show/ctl_view.h"
 
 /* In place of an exit code: the operator has agreed, and the files must be read again. */
 #define START_AGAIN (-1)
+
+static const char *
+copy_text(struct sharing *sharing, const char *text)
+{
+    const struct span copy = arena_copy(&sharing->arena, span_from(text, strlen(text) + 1));
+    CHECK(copy.data != NULL);
+    return (const char *)copy.data;
+}
+
+/* A link that the running bridge has, although the files lack it or cannot be read. */
+static void
+find_running_link(struct sharing *sharing)
+{
+    const char *wanted = sharing->peer->argument;
+    json_t *links = peering_get(sharing->peer, "/v1/links?view=partners", "links", false);
+    CTL_EACH (link, links) {
+        if (ctl_is(link, "name", wanted) ||
+            (sharing->link == NULL && ctl_is(link, "federation", wanted))) {
+            sharing->unlisted.name = copy_text(sharing, ctl_text(link, "name"));
+            sharing->unlisted.federation = copy_text(sharing, ctl_text(link, "federation"));
+            sharing->link = &sharing->unlisted;
+        }
+    }
+    json_decref(links);
+}
 
 /* PARTNER is the name of a link, or else that of a federation. */
 static bool
@@ -30,6 +56,12 @@ find_link(struct sharing *sharing)
             sharing->link = link;
         }
     }
+    if (sharing->link == NULL) {
+        find_running_link(sharing);
+    }
+    if (sharing->link == NULL) {
+        yaml_errors_print(sharing->errors, stderr);
+    }
     return sharing->link != NULL ||
            peering_fail(peer, "there is no partner '%s' (partners: %s); mpregctl peer adds one",
                peer->argument, names.text[0] == '\0' ? "none" : names.text);
@@ -39,7 +71,7 @@ static void
 warn_of_other_links(const struct sharing *sharing)
 {
     const struct config_bridge *config = sharing->peer->config;
-    for (size_t i = 0; i < config->link_count; i++) {
+    for (size_t i = 0; sharing->needs_file && i < config->link_count; i++) {
         const struct config_link *link = &config->links[i];
         if (strcmp(link->federation, sharing->link->federation) == 0 &&
             !text_list_has(&sharing->before->links, span_from_text(link->name))) {
@@ -106,22 +138,23 @@ warn_of_side_effects(struct sharing *sharing, const char *option)
     }
 }
 
+/* Edit the policy in memory. false: an obstacle is noted. */
 static bool
 edit(struct sharing *sharing)
 {
     const char *remark = sharing->edit.remark.text;
     for (size_t i = 0; i < sharing->item_count; i++) {
         struct share_item *item = &sharing->items[i];
+        const char *id = sharing->state.writes_copies ? item->id.text : NULL;
         if (!(sharing->shares ? policy_edit_share(&sharing->edit, item->scope, item->terms)
-                              : policy_edit_unshare(&sharing->edit, item->scope))) {
-            return peering_fail(sharing->peer, "nothing was changed: %s: %s",
-                share_option(&item->scope).text, remark);
+                              : policy_edit_unshare(&sharing->edit, item->scope, id))) {
+            return share_note_obstacle(sharing, "%s: %s", share_option(&item->scope).text, remark);
         }
         warn_of_side_effects(sharing, share_option(&item->scope).text);
         item->requested = sharing->edit.requested;
     }
     /* A later item can complete an earlier one, so the remarks are made after all edits. */
-    for (size_t i = 0; sharing->shares && i < sharing->item_count; i++) {
+    for (size_t i = 0; sharing->shares && sharing->knows_rules && i < sharing->item_count; i++) {
         struct share_item *item = &sharing->items[i];
         share_warn_of_transit(sharing, item);
         (void)policy_edit_explain(&sharing->edit, item->requested);
@@ -130,6 +163,13 @@ edit(struct sharing *sharing)
             share_warn(sharing, "%s: %s", share_option(&item->scope).text, remark);
         }
     }
+    return true;
+}
+
+/* After the edit: refuse an unshare of names that the rules do not see. */
+static bool
+check_unshared_names(struct sharing *sharing)
+{
     for (size_t i = 0; !sharing->shares && i < sharing->item_count; i++) {
         struct share_item *item = &sharing->items[i];
         if (!share_check_not_renamed(
@@ -197,6 +237,8 @@ check_consent(const struct sharing *sharing)
     const struct share_dialog *dialog = sharing->dialog;
     return !sharing->shares || !dialog->has_consent ||
            (dialog->digest == sharing->digest_before &&
+               (dialog->unshares == sharing->state.set ||
+                   json_equal(dialog->unshares, sharing->state.set)) &&
                strcmp(dialog->bypassed.text, sharing->bypassed.text) == 0) ||
            peering_fail(sharing->peer,
                "nothing was changed: the rules for %s have changed while the question was open; "
@@ -210,8 +252,7 @@ needs_consent(const struct sharing *sharing)
     if (ctl_option(sharing->peer->ctl, "yes") != NULL || sharing->dialog->has_consent) {
         return false;
     }
-    return sharing->shares ? sharing->bypassed.text[0] != '\0' && isatty(STDIN_FILENO)
-                           : !sharing->peer->files_only;
+    return sharing->shares ? sharing->bypassed.text[0] != '\0' : !sharing->peer->files_only;
 }
 
 /* Other commands may edit the files while the question is open. Returns START_AGAIN or APP_FAILED. */
@@ -231,35 +272,107 @@ ask(const struct sharing *sharing)
     (void)fflush(stderr);
     sharing->dialog->bypassed = sharing->bypassed;
     sharing->dialog->digest = sharing->digest_before;
+    sharing->dialog->unshares = json_incref(sharing->state.set);
     sharing->dialog->has_consent =
         fgets(answer, sizeof(answer), stdin) != NULL &&
         (strcasecmp(answer, "y\n") == 0 || strcasecmp(answer, "yes\n") == 0);
     return sharing->dialog->has_consent ? START_AGAIN : ctl_fail(ctl, "nothing was changed");
 }
 
-/* Write the files and reload, or leave everything as it was. */
+/* Report the obstacle if the command cannot do without the file. Returns whether it can go on. */
+static bool
+can_pass_obstacle(struct sharing *sharing)
+{
+    if (!share_has_obstacle(sharing) || !sharing->needs_file) {
+        return true;
+    }
+    yaml_errors_print(sharing->errors, stderr);
+    struct reason advice = { "" };
+    if (!sharing->shares) {
+        reason_set(&advice,
+            ". To stop all of the link's traffic at once: mpregctl link disable %s --all",
+            sharing->link->name);
+    }
+    return peering_fail(
+        sharing->peer, "nothing was changed: %s%s", sharing->obstacle.text, advice.text);
+}
+
+/* For a step that has returned false: whether it has met an obstacle that the command can pass. */
+static bool
+excuses_failure(struct sharing *sharing)
+{
+    return share_has_obstacle(sharing) && can_pass_obstacle(sharing);
+}
+
+static bool
+has_edit(const struct sharing *sharing)
+{
+    return !share_has_obstacle(sharing) &&
+           !share_files_match(sharing->before, sharing->edit.loaded);
+}
+
+/* Whether the edit can come into use, or is not needed. */
+static bool
+check_use(struct sharing *sharing)
+{
+    return !(sharing->needs_file || has_edit(sharing)) || share_apply_check(sharing) ||
+           excuses_failure(sharing) ||
+           (!sharing->needs_file &&
+               !share_note_obstacle(sharing, "the bridge has not compared it"));
+}
+
+/* An unshare is stored first and lifted last, so that no failure lets more cross. */
 static enum peering_reload
 commit(struct sharing *sharing)
 {
-    if (!share_files_write(sharing)) {
-        ctl_changes_undo(&sharing->peer->changes);
+    enum peering_reload result = sharing->bridge != NULL ? PEERING_RELOADED : PEERING_NOT_RUNNING;
+    if (sharing->shares && json_array_size(sharing->links) > 0) {
+        share_warn_of_closed_link(sharing);
+    }
+    if (!sharing->shares && !share_state_store(sharing)) {
         return PEERING_REFUSED;
     }
-    enum peering_reload result = share_apply(sharing);
-    if (result == PEERING_REFUSED) {
-        share_apply_undo(sharing);
-        return result;
+    /* These checks can wait for another change, so an optional edit has them only now. */
+    if ((sharing->needs_file || check_use(sharing)) && has_edit(sharing)) {
+        const enum peering_reload applied = share_apply(sharing);
+        if (applied == PEERING_REFUSED && !excuses_failure(sharing)) {
+            return PEERING_REFUSED;
+        }
+        result = sharing->needs_file ? applied : result;
     }
-    share_files_tidy(sharing);
-    share_live_set_silences(sharing);
+    if (sharing->shares && !share_state_store(sharing)) {
+        return PEERING_REFUSED;
+    }
+    if (json_array_size(sharing->links) > 0) {
+        share_live_set_silences(sharing);
+    }
     return result;
+}
+
+static const char *
+describe_result(const struct sharing *sharing, enum peering_reload result)
+{
+    if (json_array_size(sharing->links) == 0) {
+        return "The policy says so already.\n";
+    }
+    if (sharing->needs_file) {
+        return result == PEERING_RELOADED ? "The bridge has reloaded.\n"
+                                          : peering_effect_text(sharing->peer, result);
+    }
+    return result != PEERING_RELOADED ? "The bridge does not answer. The change is stored, and "
+                                        "takes effect when it is started or wakes up.\n"
+           : sharing->shares          ? "The unshare is lifted.\n"
+                                      : SHARE_HOLDS_LINE;
 }
 
 static void
 print_result(struct sharing *sharing, const json_t *output, enum peering_reload result,
     const json_t *functions)
 {
-    (void)fputs(result == PEERING_RELOADED ? "" : "In the file only:\n", stdout);
+    (void)fputs(result == PEERING_RELOADED ? ""
+                : sharing->needs_file      ? "In the file only:\n"
+                                           : "Once the bridge runs:\n",
+        stdout);
     share_items_print(sharing);
     if (result == PEERING_RELOADED) {
         share_effect_print(sharing, functions);
@@ -267,11 +380,7 @@ print_result(struct sharing *sharing, const json_t *output, enum peering_reload 
     CTL_EACH (path, ctl_at(output, "files")) {
         ctl_print_line("Changed %s.", json_string_value(path));
     }
-    (void)fputs(json_array_size(sharing->links) == 0 ? "The policy says so already.\n"
-                : sharing->applies_alone             ? "The bridge has applied this policy alone.\n"
-                : result == PEERING_RELOADED         ? "The bridge has reloaded.\n"
-                                                     : peering_effect_text(sharing->peer, result),
-        stdout);
+    (void)fputs(describe_result(sharing, result), stdout);
     if (json_is_string(ctl_at(output, "partner_command"))) {
         ctl_print_line(
             "Ask the operator of %s to run this, if they have not yet:", sharing->link->federation);
@@ -283,7 +392,9 @@ print_result(struct sharing *sharing, const json_t *output, enum peering_reload 
 static bool
 is_incomplete(const struct sharing *sharing, const struct reason *lacking, const json_t *results)
 {
-    bool is_short = lacking->text[0] != '\0' && sharing->peer->ctl->all;
+    bool is_short = (lacking->text[0] != '\0' && (sharing->peer->ctl->all || !sharing->shares)) ||
+                    sharing->state.is_unsaved ||
+                    (sharing->allows_others && share_has_obstacle(sharing));
     for (size_t i = 0; !sharing->shares && i < sharing->item_count; i++) {
         is_short = is_short || sharing->items[i].is_partial;
     }
@@ -291,6 +402,21 @@ is_incomplete(const struct sharing *sharing, const struct reason *lacking, const
         is_short = is_short || !ctl_is(result, "result", "done");
     }
     return is_short;
+}
+
+/* Set the members of the output that describe the edit, and warn if there is none for an obstacle. */
+static void
+describe_edit(const struct sharing *sharing, json_t *output)
+{
+    struct buf diff = ctl_buf(SIZE_MAX);
+    share_files_diff(sharing, &diff);
+    (void)json_object_update_new(output,
+        json_pack("{s:o,s:o}", "files", share_files_list(sharing), "diff", peering_string(&diff)));
+    buf_destroy(&diff);
+    if (share_has_obstacle(sharing)) {
+        share_warn(sharing, "the policy file is not changed, but the %s holds all the same: %s",
+            sharing->peer->ctl->command->name, sharing->obstacle.text);
+    }
 }
 
 /* A renamed function that was withheld, or listed behind another, shows only when an unshare has freed its name. */
@@ -312,17 +438,16 @@ apply(struct sharing *sharing, json_t *output)
 {
     struct peering *peer = sharing->peer;
     bool has_changed = json_array_size(sharing->links) > 0;
-    enum peering_reload result = has_changed               ? commit(sharing)
-                                 : sharing->bridge != NULL ? PEERING_RELOADED
-                                                           : PEERING_NOT_RUNNING;
+    enum peering_reload result = commit(sharing);
     if (result == PEERING_REFUSED) {
         return APP_FAILED;
     }
+    describe_edit(sharing, output);
     if (has_changed && result == PEERING_RELOADED) {
         note_successors(sharing);
     }
     json_t *functions = share_live_list(sharing, POLICY_FUNCTIONS);
-    json_t *changes = share_effect_list(peer->effect);
+    json_t *changes = share_effect_list(sharing->effect);
     sharing->changes = changes;
     peering_unlock();
     (void)json_object_update_new(output,
@@ -336,7 +461,8 @@ apply(struct sharing *sharing, json_t *output)
     FILE *out = peer->ctl->json ? stderr : stdout;
     peer->sibling_errors = open_memstream(&errors, &sizes[1]);
     CHECK(buffer != NULL && peer->sibling_errors != NULL);
-    if (peer->ctl->all) {
+    if (peer->ctl->all && (sharing->needs_file ||
+                              (sharing->shares && !has_changed && !share_has_obstacle(sharing)))) {
         share_siblings_send_files(sharing, ctl_at(output, "siblings"), buffer);
     }
     const struct reason lacking =
@@ -365,24 +491,39 @@ apply(struct sharing *sharing, json_t *output)
                : APP_OK;
 }
 
-/*
- * Set the silences of an `unshare --all` that changes nothing on this bridge, since the siblings would alert for the names that it
- * stops there. Returns share_live_find_use(); NULL: it is no such unshare.
- */
-static const char *
-silence_for_siblings(struct sharing *sharing)
+/* Whether the command may have to change more than the stored unshares. */
+static bool
+may_need_file(const struct sharing *sharing)
 {
-    const struct peering *peer = sharing->peer;
-    if (sharing->shares || !peer->ctl->all || peer->files_only || peer->is_dry ||
-        !share_siblings_still_share(sharing)) {
-        return NULL;
+    bool may = sharing->state.set == NULL || sharing->item_count == 0;
+    for (size_t i = 0; sharing->shares && i < sharing->item_count; i++) {
+        const struct policy_edit_terms *terms = &sharing->items[i].terms;
+        may = may || !terms->adds_no_rule || terms->keeps_reach || terms->prefix != NULL ||
+              terms->cache != NULL || terms->keep != NULL || terms->replies;
     }
-    /* The use is counted on the links of the edit, which has none here. */
-    (void)json_array_append_new(sharing->links, json_string(sharing->link->name));
-    const char *period = share_live_find_use(sharing);
-    share_live_set_silences(sharing);
-    (void)json_array_clear(sharing->links);
-    return period;
+    return may;
+}
+
+/* Work out the edit and the change of the stored unshares. */
+static bool
+plan(struct sharing *sharing)
+{
+    if (sharing->shares) {
+        share_items_limit_to_undo(sharing);
+    }
+    bool is_edited = edit(sharing);
+    /* A share has to remove a rule that holds by itself. */
+    sharing->needs_file |= sharing->shares && is_edited && share_files_change_rules(sharing);
+    if (!can_pass_obstacle(sharing) || (is_edited && !check_unshared_names(sharing)) ||
+        !check_consent(sharing)) {
+        return false;
+    }
+    if (!share_has_obstacle(sharing) && !share_files_check(sharing) && !excuses_failure(sharing)) {
+        return false;
+    }
+    return share_state_plan(sharing) &&
+           (!(sharing->needs_file || sharing->peer->is_dry) || check_use(sharing)) &&
+           share_live_check_names(sharing);
 }
 
 static int
@@ -390,35 +531,27 @@ change(struct sharing *sharing)
 {
     const struct ctl *ctl = sharing->peer->ctl;
     bool is_dry = sharing->peer->is_dry;
-    if (sharing->shares && ctl->all) {
-        share_siblings_find_undos(sharing);
-    }
-    if (sharing->shares) {
-        share_items_limit_to_undo(sharing);
-    }
-    if (!edit(sharing) || !check_consent(sharing) || !share_files_check(sharing) ||
-        !share_apply_check(sharing) || !share_live_check_names(sharing)) {
+    if (!plan(sharing)) {
         return APP_FAILED;
     }
-    struct buf diff = ctl_buf(SIZE_MAX);
-    share_files_diff(sharing, &diff);
     warn_of_other_links(sharing);
     share_live_check_keep(sharing);
     bool has_effect = json_array_size(sharing->links) > 0;
     bool stops = has_effect && !sharing->shares && !sharing->peer->files_only;
     const char *period = stops ? share_live_find_use(sharing) : NULL;
     if (has_effect && !is_dry && needs_consent(sharing)) {
-        buf_destroy(&diff);
         if (stops) {
             show_use(sharing, period);
         }
         return ask(sharing);
     }
-    period = has_effect ? period : silence_for_siblings(sharing);
-    json_t *output = json_pack("{s:b,s:s,s:o,s:o,s:O,s:b,s:n,s:[],s:[]}", "ok", true, "peer",
-        sharing->link->name, "files", share_files_list(sharing), "diff", peering_string(&diff),
-        "use", sharing->use, "in_effect", false, "partner_command", "siblings", "changes");
+    json_t *output = json_pack("{s:b,s:s,s:n,s:n,s:O,s:b,s:n,s:[],s:[]}", "ok", true, "peer",
+        sharing->link->name, "files", "diff", "use", sharing->use, "in_effect", false,
+        "partner_command", "siblings", "changes");
     int code = is_dry ? APP_OK : apply(sharing, output);
+    if (is_dry) {
+        describe_edit(sharing, output);
+    }
     if (is_dry && !ctl->json) {
         (void)fputs(ctl_text(output, "diff"), stdout);
         (void)fputs(has_effect ? "" : "The policy says so already.\n", stderr);
@@ -427,7 +560,7 @@ change(struct sharing *sharing)
     if (is_dry && has_effect) {
         share_effect_preview(sharing);
     }
-    if ((stops || period != NULL) && code != APP_FAILED && !sharing->dialog->has_consent) {
+    if (stops && code != APP_FAILED && !sharing->dialog->has_consent) {
         show_use(sharing, period);
     }
     if (code != APP_FAILED) {
@@ -435,20 +568,7 @@ change(struct sharing *sharing)
         ctl_print_json(ctl->json ? json_incref(output) : NULL);
     }
     json_decref(output);
-    buf_destroy(&diff);
     return code;
-}
-
-/* An unshare that cannot read the files names the command that needs none of them. */
-static int
-fail_to_load(const struct peering *peer)
-{
-    if (peer->excuses_other_files) {
-        (void)fprintf(stderr,
-            "To stop all of the link's traffic at once: mpregctl link disable %s --all\n",
-            peer->argument);
-    }
-    return APP_FAILED;
 }
 
 static int
@@ -460,55 +580,70 @@ list_or_change(struct sharing *sharing)
     if (!find_link(sharing)) {
         return APP_FAILED;
     }
-    if (!share_files_load(sharing)) {
-        return fail_to_load(sharing->peer);
-    }
+    share_state_read(sharing);
+    share_files_load(sharing);
     share_items_read(sharing);
     int code = check_terms(sharing);
-    if (code != APP_OK || sharing->item_count > 0) {
-        return code != APP_OK ? code : change(sharing);
+    if (code != APP_OK) {
+        return code;
     }
-    return share_list(sharing);
+    sharing->needs_file = may_need_file(sharing);
+    if (!can_pass_obstacle(sharing)) {
+        return APP_FAILED;
+    }
+    if (!sharing->needs_file && share_files_follow_bridge(sharing)) {
+        share_items_read(sharing);
+    }
+    return sharing->item_count > 0 ? change(sharing) : share_list(sharing);
 }
 
 static int
 attempt(struct peering *peer, struct share_dialog *dialog)
 {
+    static struct yaml_errors errors;
     struct ctl_local local;
+    struct sharing sharing = { .peer = peer,
+        .dialog = dialog,
+        .errors = &errors,
+        .allows_others = ctl_option(peer->ctl, "shared-file") != NULL,
+        .shares = strcmp(peer->ctl->command->name, "share") == 0 };
     if (!peering_terms_are_empty(peer->terms) && !peer->is_dry) {
         peering_lock(peer);
     }
     config_bridge_free(peer->config);
-    bool shares = strcmp(peer->ctl->command->name, "share") == 0;
-    peer->excuses_other_files = !shares && !peer->files_only;
-    peer->config = peering_load_config(peer);
+    yaml_errors_init(&errors);
+    peer->config = peering_load_faulty_config(peer, &errors, &sharing.obstacle);
     if (peer->config == NULL) {
-        return fail_to_load(peer);
+        sharing.needs_file = true;
+        sharing.unlisted.name = peer->argument;
+        sharing.link = &sharing.unlisted;
+        (void)can_pass_obstacle(&sharing);
+        yaml_errors_destroy(&errors);
+        return APP_FAILED;
     }
-    if (!shares) {
+    if (!sharing.shares) {
         peering_probe_bridge(peer);
     }
-    struct sharing sharing = { .peer = peer,
-        .dialog = dialog,
-        .allows_others = ctl_option(peer->ctl, "shared-file") != NULL,
-        .bridge = peering_find_bridge(peer, &local),
-        .shares = shares,
-        .links = json_array(),
-        .use = json_array(),
-        .silences = json_object() };
-    /* Only a running bridge can take one policy while other files have errors. */
-    peer->excuses_other_files &= sharing.bridge != NULL;
+    sharing.bridge = peering_find_bridge(peer, &local);
+    sharing.links = json_array();
+    sharing.use = json_array();
+    sharing.silences = json_object();
+    sharing.effect = json_object();
     list_init(&sharing.files);
     mem_init(&sharing.mem, CTL_POLICY_MEMORY_MAX);
     arena_init(&sharing.arena, &sharing.mem);
     int code = list_or_change(&sharing);
 
     policy_yaml_free(sharing.edit.loaded);
+    policy_yaml_free(sharing.stand_in);
+    share_state_end(&sharing.state);
     (void)policy_files_sweep(&sharing.files);
     arena_destroy(&sharing.arena);
     json_decref(sharing.links);
     json_decref(sharing.use);
     json_decref(sharing.silences);
+    json_decref(sharing.effect);
+    yaml_errors_destroy(&errors);
     return code;
 }
 
@@ -526,6 +661,7 @@ run(struct peering *peer)
         code = attempt(peer, &dialog);
     }
     json_decref(dialog.warnings);
+    json_decref(dialog.unshares);
     return code;
 }
 
@@ -539,9 +675,9 @@ ctl_share(struct ctl *ctl)
 #define EDIT_OPTIONS \
     { 'y', "yes", NULL, COMMAND_TEXT, NULL, "do not ask" }, \
     { 'n', "dry-run", NULL, COMMAND_TEXT, NULL, "print the edit as a diff, and change nothing" }, \
-    { 0, "files-only", NULL, COMMAND_TEXT, NULL, "edit the file, and do not contact the bridge" }, \
+    { 0, "files-only", NULL, COMMAND_TEXT, NULL, "edit the file, store nothing, and do not contact the bridge" }, \
     { 0, "shared-file", NULL, COMMAND_TEXT, NULL, "also edit a file that other partners use" }, \
-    CTL_ALL_OPTION("on all siblings; a change reaches them over ssh, as with mpregctl sync"), \
+    CTL_ALL_OPTION("use ssh for siblings that lack the change, as mpregctl sync does"), \
     CTL_SSH_OPTIONS
 /* clang-format on */
 
@@ -549,6 +685,9 @@ const struct command_option ctl_share_options[] = {
     CTL_TERM_OPTIONS,
     { 0, "cache", "TIME", COMMAND_TEXT, NULL,
         "let the caller's bridge store answers for this long, if the partner agrees" },
+    { 0, "force", NULL, COMMAND_TEXT, NULL,
+        "add a rule also for names that were unshared or look imported, and ignore "
+        "guard.withdraw_max" },
     EDIT_OPTIONS,
     { .name = NULL },
 };

@@ -6,6 +6,8 @@
 #include "config/policy/policy_edit.h"
 #include "ctl/peer/ctl_peer.h"
 
+#define SHARE_HOLDS_LINE "The unshare holds until you share these names.\n"
+
 /* One pattern of the command line, or one section of a --transit. */
 struct share_item {
     struct policy_scope scope;
@@ -14,8 +16,9 @@ struct share_item {
     struct policy_edit_state before;
     struct policy_scope requested; /* see struct policy_edit */
     bool lacks_transit;            /* the names look imported, but no rule passes them on */
-    bool is_renamed; /* of a share: the pattern matches functions only after a rename */
-    bool is_partial; /* the wish holds only for a part of the scope */
+    bool is_renamed;  /* of a share: the pattern matches functions only after a rename */
+    struct reason id; /* of its stored unshare */
+    bool is_partial;  /* the wish holds only for a part of the scope */
 };
 
 /* The state that a command keeps when it starts again after the operator's answer. */
@@ -23,22 +26,38 @@ struct share_dialog {
     bool has_consent;
     struct reason bypassed; /* the rules that the consent covers */
     uint64_t digest;        /* digest_before at the time of the question */
+    json_t *unshares;       /* share_state.set at that time */
     json_t *warnings;       /* {text: whether it was printed} */
 };
 
+/* The stored unshares (admin/common/unshares_json.h). */
+struct share_state {
+    json_t *set;                    /* NULL: none can be stored, so the file has to do */
+    json_t *change;                 /* by this command */
+    json_t *told;                   /* {NAME: true} of the siblings that have confirmed it */
+    struct policy_overlay *overlay; /* of the partner, before the change */
+    bool writes_copies; /* false: new rules hold by themselves, as a sibling of 0.8.0 needs */
+    bool is_unsaved;    /* the bridge has the change, but cannot write it to its disk */
+};
+
 struct sharing {
+    struct share_state state;
+    /* Why the file cannot be edited, and its details. That ends the command only if it `needs_file`. */
+    struct reason obstacle;
+    struct yaml_errors *errors;
+    bool needs_file;
+    bool knows_rules; /* false: `before` is an empty policy, since none could be loaded */
+    struct policy_yaml *stand_in; /* `before`, if that is not in `files` */
+    struct config_link unlisted;  /* `link`, if only the running bridge has it */
+    json_t *effect;               /* in the form of /v1/policy/differences */
     struct peering *peer;
     struct share_dialog *dialog;
-    struct reason bypassed;  /* the rules that the edit gets around or lifts */
-    uint64_t digest_before;  /* rules_hash of `before` */
-    const json_t *changes;   /* share_effect_list() of the reload */
-    bool allows_others;      /* --shared-file */
-    bool has_backlog;        /* publications wait that unshare holds back */
-    bool applies_alone;      /* other files have drafts, so the policy is sent without a reload */
-    bool has_unread_unshare; /* the link's files have an unshare that the bridge does not use */
-    bool has_broken_policy;  /* a policy of another link does not load */
-    bool has_absent_sibling;
-    bool shares; /* false: the verb is unshare */
+    struct reason bypassed; /* the rules that the edit gets around or lifts */
+    uint64_t digest_before; /* rules_hash of `before` */
+    const json_t *changes;  /* share_effect_list() of `effect` */
+    bool allows_others;     /* --shared-file */
+    bool has_backlog;       /* publications wait that unshare holds back */
+    bool shares;            /* false: the verb is unshare */
     const struct config_link *link;
     struct policy_cluster cluster;
     struct ctl
@@ -48,14 +67,59 @@ struct sharing {
     struct policy_edit edit;
     struct share_item *items;
     size_t item_count;
-    json_t *links;    /* [NAME] of the links whose policy the edit changes */
+    json_t *links;    /* [NAME] of the links whose policy or unshares the command changes */
     json_t *use;      /* [{kind, direction, name, count}] of what unshare stops */
     json_t *silences; /* {"KIND NAME": body for /v1/silences/add} for the same */
     struct mem mem;
     struct arena arena;
 };
 
+static inline bool
+share_has_obstacle(const struct sharing *sharing)
+{
+    return sharing->obstacle.text[0] != '\0';
+}
+
+/* ---- ctl_share_state.c ---- */
+
+/* Set `state`, from the running bridge or else from state_dir. */
+void share_state_read(struct sharing *sharing);
+void share_state_end(struct share_state *state);
+
+/* The partner's part of the set; or NULL. */
+const json_t *share_state_of_partner(const struct sharing *sharing);
+
+/* Whether a share of the scope lifts a stored unshare, or repeats a share that has. */
+bool share_state_knows(const struct sharing *sharing, const struct policy_scope *scope);
+
+/* Whether one unshare holds back the whole scope. */
+bool share_state_stops(const struct sharing *sharing, const struct policy_scope *scope);
+
+/* Give each item its `id`. */
+void share_state_name_items(struct sharing *sharing);
+
+/* After share_files_check(): fill state.change, and add the links that it concerns to `links`. */
+MUST_CHECK bool share_state_plan(struct sharing *sharing);
+
+static inline bool
+share_state_changes(const struct sharing *sharing)
+{
+    return json_object_size(sharing->state.change) > 0;
+}
+
+/* What the running bridge expects of the change, as a new answer; or NULL. */
+MUST_CHECK json_t *share_state_preview(const struct sharing *sharing);
+
+/* Give the change to the bridge, or leave it in state_dir. */
+MUST_CHECK bool share_state_store(struct sharing *sharing);
+
+/* Give it to an item of /v1/siblings. A failure becomes its `error`. */
+void share_state_tell(struct sharing *sharing, json_t *sibling);
+
 /* ---- ctl_share_items.c ---- */
+
+/* Note the first reason why the file cannot be edited, and return false. */
+bool share_note_obstacle(struct sharing *sharing, const char *format, ...) PRINTF(2);
 
 /* Note a warning. It is printed after the result, or before a question. */
 void share_warn(const struct sharing *sharing, const char *format, ...) PRINTF(2);
@@ -65,11 +129,17 @@ void share_print_warnings(const struct sharing *sharing);
 void share_items_read(struct sharing *sharing);
 
 /*
- * For a share that undoes an unshare: of the items that no rule accepts, drop those that cover
+ * For a share that undoes an unshare which is only in the file: of the items that no rule accepts, drop those that cover
  * everything, and ask for consent to the others. An unshare leaves no rule for such items, so the
  * same options would share more than before it.
  */
 void share_items_limit_to_undo(struct sharing *sharing);
+
+/* Whether an item is a further section of the --transit before it. */
+bool share_item_continues(const struct sharing *sharing, size_t item);
+
+/* Whether the edited policy accepts a part of the scope by a rule for transit. */
+bool share_passes_on(struct sharing *sharing, const struct policy_scope *scope);
 
 /* "export" or "import". */
 const char *share_direction(const struct policy_scope *scope);
@@ -111,11 +181,19 @@ void share_items_print(struct sharing *sharing);
 
 /* ---- ctl_share_files.c ---- */
 
+/* Here and in ctl_share_apply.c, false means that an obstacle is noted, or that a failed request is reported. */
+
 /* Set `files` and `before`, and begin the edit. */
-MUST_CHECK bool share_files_load(struct sharing *sharing);
+void share_files_load(struct sharing *sharing);
+
+/* If the running bridge uses other texts than the files, put those in their place. Returns whether it has. */
+bool share_files_follow_bridge(struct sharing *sharing);
 
 /* Run the tests and asserts of each policy that the edit changes, and set `links`. Unless `allows_others`, that of another partner must not be among them. */
 MUST_CHECK bool share_files_check(struct sharing *sharing);
+
+/* Whether the edit does more than add or remove copies of stored unshares. */
+bool share_files_change_rules(const struct sharing *sharing);
 
 /* Whether two policies have the same texts. */
 bool share_files_match(const struct policy_yaml *a, const struct policy_yaml *b);
@@ -129,8 +207,8 @@ MUST_CHECK json_t *share_files_list_digests(const struct sharing *sharing);
 /* Append the unified diff of these files. */
 void share_files_diff(const struct sharing *sharing, struct buf *out);
 
-/* The body of a request that compares the edited policies with those in use. `with_others`: also the policies that include an edited file. */
-MUST_CHECK json_t *share_files_describe(const struct sharing *sharing, bool with_others);
+/* The body of a request that compares the edited policies with those in use. */
+MUST_CHECK json_t *share_files_describe(const struct sharing *sharing);
 
 /* After a reload: bound the numbered copies of each file. --files-only leaves none. */
 void share_files_tidy(const struct sharing *sharing);
@@ -143,7 +221,7 @@ MUST_CHECK bool share_files_write(struct sharing *sharing);
 /* The link's rows of /v1/functions or /v1/services, as a new array. */
 MUST_CHECK json_t *share_live_list(const struct sharing *sharing, enum policy_subject subject);
 
-/* Warn of a pattern that matches no present function, since it may be misspelt. false: unshare has got a renamed name. */
+/* Warn of a pattern that matches no present function, since it may be misspelt. false: unshare has got a renamed name, or share an import. */
 MUST_CHECK bool share_live_check_names(struct sharing *sharing);
 
 /* Whether a known name, which no item covers, crosses under a new name inside the scope. */
@@ -160,7 +238,7 @@ void share_live_set_silences(struct sharing *sharing);
 
 /* ---- ctl_share_apply.c ---- */
 
-/* Whether the edit can come into use without any other change. Sets `applies_alone` and `has_unread_unshare`. */
+/* Whether the edit can come into use without any other change. */
 MUST_CHECK bool share_apply_check(struct sharing *sharing);
 
 /* Warn if the policy has a variable that this shell lacks, since the bridge may have it. */
@@ -169,36 +247,33 @@ void share_warn_of_default(struct sharing *sharing);
 /* Warn if the policy has variables, since a list of its patterns then shows this shell's values. */
 void share_warn_of_variables(struct sharing *sharing);
 
-/* Have the bridge use the written files. */
-enum peering_reload share_apply(const struct sharing *sharing);
+/* Write the files and reload, or leave them as they were. Without `needs_file`, a failure is an obstacle. */
+enum peering_reload share_apply(struct sharing *sharing);
 
-/* After a refusal: put the former files back, and have the bridge read them. */
-void share_apply_undo(struct sharing *sharing);
+/* Warn if nothing crosses the link, whatever its policy. */
+void share_warn_of_closed_link(const struct sharing *sharing);
 
 /* ---- ctl_share_effect.c ---- */
 
 /* The names in an answer of /v1/policy/differences: [{link, kind, direction, change, name, as}]. */
 MUST_CHECK json_t *share_effect_list(const json_t *differences);
 
-/* Print what the reload has changed, and the present functions that share has not let cross. */
+/* Add the links of such an answer, which may be NULL, to `effect`. */
+void share_effect_add(json_t *effect, const json_t *differences);
+
+/* Print what the command has changed, and the present functions that share has not let cross. */
 void share_effect_print(struct sharing *sharing, const json_t *functions);
 
-/* Have the bridge compare the edit, and print on standard error what it would change. */
+/* Have the bridge compare the change, and print on standard error what it would change. */
 void share_effect_preview(const struct sharing *sharing);
 
 /* ---- ctl_share_siblings.c ---- */
 
-/* For share --all: an item that only a sibling has unshared is an undo, and adds no rule here. */
-void share_siblings_find_undos(struct sharing *sharing);
-
-/* For unshare: whether a sibling may still accept some of the names, as one that cannot be asked may. */
-bool share_siblings_still_share(struct sharing *sharing);
-
-/* For --all: sync, unless the files of a stopped bridge could bring a draft to the siblings. */
+/* For share --all: sync, unless the files of a stopped bridge could bring a draft to the siblings. */
 void share_siblings_send_files(const struct sharing *sharing, json_t *results, FILE *out);
 
 /*
- * With --all, repeat the command where sync has not brought the change. Returns one line that
+ * Tell the siblings of the stored change. With --all, repeat the command where that or sync is not enough. Returns one line that
  * names the siblings which lack it, or nothing.
  * Appends {bridge, result, output} to `results`, and the details for people to `out`.
  */

@@ -47,6 +47,15 @@ share_effect_list(const json_t *differences)
     return rows;
 }
 
+void
+share_effect_add(json_t *effect, const json_t *differences)
+{
+    if (json_object_size(differences) > 0) {
+        (void)json_object_update_missing_new(effect, json_pack("{s:[]}", "links"));
+        (void)json_array_extend(json_object_get(effect, "links"), ctl_at(differences, "links"));
+    }
+}
+
 static struct reason_escaped
 escaped(const json_t *row, const char *key)
 {
@@ -146,7 +155,7 @@ share_effect_print(struct sharing *sharing, const json_t *functions)
 {
     size_t count = 0;
     if (json_array_size(sharing->links) > 0) {
-        print_changes(sharing, sharing->peer->effect, false, stdout);
+        print_changes(sharing, sharing->effect, false, stdout);
     }
     for (size_t i = 0; sharing->shares && i < sharing->item_count; i++) {
         const struct policy_scope *scope = &sharing->items[i].scope;
@@ -169,17 +178,24 @@ share_effect_preview(const struct sharing *sharing)
     if (sharing->bridge == NULL) {
         return;
     }
-    json_t *policy = ctl_policy_change_perform(
-        sharing->bridge, "/v1/policy/diff", share_files_describe(sharing, true));
+    json_t *stored = share_state_preview(sharing);
+    json_t *policy = sharing->needs_file ? ctl_policy_change_perform(sharing->bridge,
+                                               "/v1/policy/diff", share_files_describe(sharing))
+                                         : NULL;
     json_t *differences = ctl_is(policy, "reload.outcome", "compared")
                               ? ctl_get(sharing->bridge, "/v1/policy/differences", NULL)
                               : NULL;
     (void)ctl_end_change(sharing->bridge, APP_FAILED);
+    json_t *effect = json_object();
+    share_effect_add(effect, stored);
+    share_effect_add(effect, differences);
     (void)fputs("With this edit:\n", stderr);
-    print_changes(sharing, differences, true, stderr);
-    if (ctl_flag(differences, "needs_force")) {
+    print_changes(sharing, effect, true, stderr);
+    if (ctl_flag(stored, "needs_force") || ctl_flag(differences, "needs_force")) {
         (void)fputs(CTL_POLICY_NEEDS_FORCE, stderr);
     }
+    json_decref(effect);
     json_decref(differences);
     json_decref(policy);
+    json_decref(stored);
 }

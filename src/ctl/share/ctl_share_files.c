@@ -28,52 +28,86 @@ changed_doc(const struct sharing *sharing, size_t at)
     return span_equal(yaml_doc_text(doc), yaml_doc_text(doc_at(sharing->before, at))) ? NULL : doc;
 }
 
-/* Print and destroy the errors. Returns whether there was none. */
-static bool
-end_check(const struct sharing *sharing, struct yaml_errors *errors, const char *failure)
+/* Begin the edit with a copy of `policy`. */
+static void
+begin_edit(struct sharing *sharing, const struct policy_yaml *policy)
 {
-    bool is_good = errors->error_count == 0;
-    if (!is_good) {
-        yaml_errors_print(errors, stderr);
-        (void)ctl_fail(sharing->peer->ctl, "nothing was changed: %s", failure);
-    }
-    yaml_errors_destroy(errors);
-    return is_good;
+    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+    const struct policy_yaml_sent texts = policy_yaml_texts(policy, parts);
+    struct yaml_errors reported_before;
+    yaml_errors_init(&reported_before);
+    policy_yaml_free(sharing->edit.loaded);
+    sharing->before = policy;
+    sharing->edit.mem = &sharing->mem;
+    sharing->edit.federation = span_from_text(sharing->peer->config->bridge.federation);
+    sharing->edit.loaded =
+        policy_yaml_load_sent(&texts, &yaml_process_environment, &sharing->mem, &reported_before);
+    CHECK(sharing->edit.loaded != NULL);
+    yaml_errors_destroy(&reported_before);
 }
 
-bool
+/* Takes `policy`, which is no file. */
+static void
+use_stand_in(struct sharing *sharing, struct policy_yaml *policy)
+{
+    CHECK(policy != NULL);
+    policy_yaml_free(sharing->stand_in);
+    sharing->stand_in = policy;
+    begin_edit(sharing, policy);
+}
+
+void
 share_files_load(struct sharing *sharing)
 {
     const struct config_bridge *config = sharing->peer->config;
     const char *link = sharing->link->name;
-    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
     struct yaml_errors errors;
     yaml_errors_init(&errors);
     for (size_t i = 0; i < config->policy_count; i++) {
-        const struct policy_file *file = policy_file_load(
-            config->policies[i], NULL, &yaml_process_environment, &sharing->files, &errors);
+        const struct policy_file *file =
+            config->policies[i] == NULL ? NULL
+                                        : policy_file_load(config->policies[i], NULL,
+                                              &yaml_process_environment, &sharing->files, &errors);
         if (file != NULL && text_list_has(&file->loaded->links, span_from_text(link))) {
-            sharing->before = file->loaded;
+            begin_edit(sharing, file->loaded);
             sharing->digest_before = file->rules_hash;
         }
     }
-    if (sharing->before != NULL && sharing->peer->excuses_other_files) {
-        sharing->has_broken_policy = errors.error_count > 0;
-        yaml_errors_destroy(&errors);
-        yaml_errors_init(&errors);
+    if (errors.error_count > 0 && !share_has_obstacle(sharing)) {
+        yaml_errors_append(sharing->errors, &errors);
+        (void)share_note_obstacle(sharing, "the policies have errors");
     }
-    if (sharing->before != NULL) {
-        const struct policy_yaml_sent texts = policy_yaml_texts(sharing->before, parts);
-        sharing->edit.mem = &sharing->mem;
-        sharing->edit.loaded =
-            policy_yaml_load_sent(&texts, &yaml_process_environment, &sharing->mem, &errors);
+    sharing->knows_rules = sharing->before != NULL;
+    if (!sharing->knows_rules) {
+        const struct policy_yaml_sent empty = { .name = link,
+            .text = SPAN("{policy: none, links: none}") };
+        (void)share_note_obstacle(sharing,
+            "link %s has no policy; write {policy: %s, links: %s} into a file, and add that to "
+            "policies in %s",
+            link, link, link, sharing->peer->config_file);
+        use_stand_in(sharing,
+            policy_yaml_load_sent(&empty, &yaml_process_environment, &sharing->mem, &errors));
     }
-    return end_check(sharing, &errors, "the policies have errors") &&
-           (sharing->before != NULL ||
-               peering_fail(sharing->peer,
-                   "link %s has no policy; write {policy: %s, links: %s} into a file, and add that "
-                   "to policies in %s",
-                   link, link, link, sharing->peer->config_file));
+    yaml_errors_destroy(&errors);
+}
+
+bool
+share_files_follow_bridge(struct sharing *sharing)
+{
+    const char *link = sharing->link->name;
+    struct policy_yaml *used =
+        sharing->bridge == NULL
+            ? NULL
+            : share_fetch_policy(sharing, sharing->bridge, link, &yaml_process_environment);
+    if (used == NULL || share_files_match(sharing->before, used)) {
+        policy_yaml_free(used);
+        return false;
+    }
+    (void)share_note_obstacle(sharing,
+        "link %s does not use its file as it is now; see mpregctl policy diff, and reload", link);
+    sharing->knows_rules = true;
+    use_stand_in(sharing, used);
+    return true;
 }
 
 /* Put the edited texts into those of a policy. Returns the name of a file that it shares with the edit; NULL: none. */
@@ -130,17 +164,6 @@ share_files_check(struct sharing *sharing)
 {
     struct reason others = { "" };
     const char *shared = NULL;
-    struct yaml_errors errors;
-    for (size_t i = 0; i < sharing->before->included_count; i++) {
-        if (sharing->has_broken_policy && !sharing->allows_others &&
-            changed_doc(sharing, i) != NULL) {
-            return peering_fail(sharing->peer,
-                "nothing was changed: another policy has errors, and may include %s too; "
-                "--shared-file changes it all the same",
-                yaml_doc_name(changed_doc(sharing, i)));
-        }
-    }
-    yaml_errors_init(&errors);
     LIST_EACH (const struct policy_file, file, &sharing->files, link) {
         struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
         struct policy_yaml_sent texts = policy_yaml_texts(file->loaded, parts);
@@ -148,36 +171,47 @@ share_files_check(struct sharing *sharing)
         if (name != NULL) {
             shared = others.text[0] == '\0' ? name : shared;
             note_links(sharing, file->loaded, &others);
-            check_policy(&texts, sharing->cluster, &errors);
+            check_policy(&texts, sharing->cluster, sharing->errors);
         }
         /* Included rules come first, so the new one would overrule this policy's own. */
         if (name != NULL && file->loaded != sharing->before && sharing->edit.has_widened_include) {
-            yaml_errors_destroy(&errors);
-            return peering_fail(sharing->peer,
-                "nothing was changed: the exception would stand in %s, above the rules for %.*s; "
+            return share_note_obstacle(sharing,
+                "the exception would stand in %s, above the rules for %.*s; "
                 "undo the wider unshare, or move it from there into each policy",
                 name, SPAN_ARGS(file->loaded->links.items[0]));
         }
     }
     if (others.text[0] != '\0' && !sharing->allows_others) {
-        yaml_errors_destroy(&errors);
-        return peering_fail(sharing->peer,
-            "nothing was changed: %s also applies to %s; --shared-file changes it for them too",
-            shared, others.text);
+        return share_note_obstacle(sharing,
+            "%s also applies to %s; --shared-file changes it for them too", shared, others.text);
     }
     if (others.text[0] != '\0') {
         share_warn(sharing, "the change also applies to %s", others.text);
     }
-    struct reason failure = {
-        "the edited policy would fail a test or an assert (the lines are those of the edited text)"
-    };
-    if (!sharing->shares) {
-        reason_add(&failure,
-            "; change that one, and reload. To stop all of the link's traffic at once: mpregctl "
-            "link disable %s --all",
-            sharing->link->name);
+    return sharing->errors->error_count == 0 ||
+           share_note_obstacle(sharing, "the edited policy would fail a test or an assert (the "
+                                        "lines are those of the edited text)");
+}
+
+bool
+share_files_change_rules(const struct sharing *sharing)
+{
+    const struct policy_yaml *const both[] = { sharing->before, sharing->edit.loaded };
+    uint64_t hashes[2];
+    struct yaml_errors reported_before;
+    struct list files;
+    yaml_errors_init(&reported_before);
+    list_init(&files);
+    for (size_t i = 0; i < COUNT_OF(both); i++) {
+        struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+        const struct policy_yaml_sent texts = policy_yaml_texts(both[i], parts);
+        const struct policy_file *file = policy_file_load(
+            texts.name, &texts, &yaml_process_environment, &files, &reported_before);
+        hashes[i] = file == NULL ? i : file->rules_hash;
     }
-    return end_check(sharing, &errors, failure.text);
+    (void)policy_files_sweep(&files);
+    yaml_errors_destroy(&reported_before);
+    return hashes[0] != hashes[1];
 }
 
 bool
@@ -194,7 +228,7 @@ json_t *
 share_files_list(const struct sharing *sharing)
 {
     json_t *paths = json_array();
-    for (size_t i = 0; i <= sharing->before->included_count; i++) {
+    for (size_t i = 0; !share_has_obstacle(sharing) && i <= sharing->before->included_count; i++) {
         const struct yaml_doc *doc = changed_doc(sharing, i);
         if (doc != NULL) {
             (void)json_array_append_new(paths, admin_text(span_from_text(yaml_doc_name(doc))));
@@ -233,7 +267,7 @@ share_files_list_digests(const struct sharing *sharing)
 void
 share_files_diff(const struct sharing *sharing, struct buf *out)
 {
-    for (size_t i = 0; i <= sharing->before->included_count; i++) {
+    for (size_t i = 0; !share_has_obstacle(sharing) && i <= sharing->before->included_count; i++) {
         const struct yaml_doc *doc = changed_doc(sharing, i);
         if (doc != NULL) {
             buf_add_text(out, ctl_path("--- %s\n", yaml_doc_name(doc)).text);
@@ -272,15 +306,17 @@ share_files_write(struct sharing *sharing)
     /* A text editor takes no lock. */
     LIST_EACH (const struct policy_file, file, &sharing->files, link) {
         if (!policy_file_is_current(file)) {
-            return peering_fail(sharing->peer,
-                "nothing was changed: somebody has edited %s meanwhile; repeat the command",
+            return share_note_obstacle(sharing,
+                "somebody has edited %s meanwhile; repeat the command",
                 yaml_doc_name(file->loaded->doc));
         }
     }
     bool done = true;
     for (size_t i = 0; done && i <= sharing->before->included_count; i++) {
         const struct yaml_doc *doc = changed_doc(sharing, i);
-        done = doc == NULL || write_doc(sharing->peer, doc);
+        done = doc == NULL || write_doc(sharing->peer, doc) ||
+               (!sharing->needs_file &&
+                   share_note_obstacle(sharing, "%s cannot be written", yaml_doc_name(doc)));
     }
     return done;
 }
@@ -294,13 +330,13 @@ describe_policy(const struct policy_yaml *policy)
 }
 
 json_t *
-share_files_describe(const struct sharing *sharing, bool with_others)
+share_files_describe(const struct sharing *sharing)
 {
     json_t *files = json_pack("[o]", describe_policy(sharing->edit.loaded));
     LIST_EACH (const struct policy_file, file, &sharing->files, link) {
         struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
         struct policy_yaml_sent texts = policy_yaml_texts(file->loaded, parts);
-        if (!with_others || file->loaded == sharing->before ||
+        if (file->loaded == sharing->before ||
             substitute(sharing, file->loaded, &texts.text, parts) == NULL) {
             continue;
         }

@@ -21,6 +21,18 @@ share_warn(const struct sharing *sharing, const char *format, ...)
     }
 }
 
+bool
+share_note_obstacle(struct sharing *sharing, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    if (!share_has_obstacle(sharing)) {
+        (void)vsnprintf(sharing->obstacle.text, sizeof(sharing->obstacle.text), format, arguments);
+    }
+    va_end(arguments);
+    return false;
+}
+
 void
 share_print_warnings(const struct sharing *sharing)
 {
@@ -33,6 +45,13 @@ share_print_warnings(const struct sharing *sharing)
             (void)json_object_iter_set_new(warnings, at, json_true());
         }
     }
+}
+
+bool
+share_item_continues(const struct sharing *sharing, size_t item)
+{
+    const char *origin = sharing->items[item].scope.origin;
+    return item > 0 && origin != NULL && origin == sharing->items[item - 1].scope.origin;
 }
 
 const char *
@@ -149,7 +168,8 @@ add_item(struct sharing *sharing, const struct policy_scope *scope)
 {
     const struct peering *peer = sharing->peer;
     struct share_item *item = &sharing->items[sharing->item_count++];
-    item->scope = *scope;
+    *item = (struct share_item){ .scope = *scope };
+    bool was_unshared = sharing->shares && share_state_knows(sharing, scope);
     item->before = policy_edit_find_state(&sharing->edit, *scope);
     item->prefix = peering_terms_prefix(peer, scope->subject, share_direction(scope));
     item->terms = (struct policy_edit_terms){
@@ -161,7 +181,10 @@ add_item(struct sharing *sharing, const struct policy_scope *scope)
         .replies = peering_terms_allow_replies(peer, scope->subject, share_direction(scope)),
         /* An option also keeps the reach of the kinds of names that it is not for. */
         .keeps_reach = has_any_option(peer) && scope->pattern != NULL &&
-                       (item->before.has_rules || item->before.is_unshared),
+                       (item->before.has_rules || item->before.is_unshared ||
+                           share_state_stops(sharing, scope)),
+        .is_stopped = share_state_stops(sharing, scope),
+        .adds_no_rule = was_unshared && !peer->force,
     };
 }
 
@@ -181,6 +204,8 @@ add_existing_transit(struct sharing *sharing, struct policy_scope scope)
     bool is_unshared = false;
     for (scope.subject = 0; scope.subject < POLICY_SUBJECT_COUNT; scope.subject++) {
         states[scope.subject] = policy_edit_find_state(&sharing->edit, scope);
+        states[scope.subject].is_unshared |=
+            !sharing->peer->force && share_state_knows(sharing, &scope);
         crosses = crosses || states[scope.subject].crosses;
         is_unshared = is_unshared || states[scope.subject].is_unshared;
     }
@@ -236,7 +261,10 @@ share_items_read(struct sharing *sharing)
     json_t *status = sharing->bridge == NULL ? NULL : ctl_get(sharing->bridge, "/v1/status", NULL);
     sharing->cluster = ctl_local_policy_cluster(peer->config, status);
     json_decref(status);
-    struct policy_scope scope = { .since = log_sink_now().wall, .cluster = sharing->cluster };
+    struct policy_scope scope = {
+        .stored = sharing->state.overlay, .since = log_sink_now().wall, .cluster = sharing->cluster
+    };
+    sharing->item_count = 0;
     sharing->items = arena_take(&sharing->arena,
         (size_t)peer->ctl->line.argc * POLICY_SUBJECT_COUNT * sizeof(*sharing->items));
     CHECK(sharing->items != NULL);
@@ -249,9 +277,11 @@ share_items_read(struct sharing *sharing)
         if (is_repeated(ctl_at(peer->terms, "transit"), origin_at)) {
             continue;
         }
-        add_transit(sharing,
-            (struct policy_scope){ .origin = json_string_value(origin), .since = scope.since });
+        add_transit(sharing, (struct policy_scope){ .origin = json_string_value(origin),
+                                 .stored = scope.stored,
+                                 .since = scope.since });
     }
+    share_state_name_items(sharing);
 }
 
 void
@@ -261,13 +291,12 @@ share_items_limit_to_undo(struct sharing *sharing)
     size_t count = 0;
     for (size_t i = 0; !has_any_option(sharing->peer) && i < sharing->item_count; i++) {
         const struct share_item *item = &sharing->items[i];
-        /* Without an option, keeps_reach marks the undo of a sibling's unshare. */
-        undoes = undoes ||
-                 (item->before.has_rules && (item->before.is_unshared || item->terms.keeps_reach));
+        undoes = undoes || (item->before.has_rules && item->before.is_unshared);
     }
     for (size_t i = 0; i < sharing->item_count; i++) {
         const struct share_item *item = &sharing->items[i];
-        bool is_new = undoes && !item->before.has_rules && !item->before.is_unshared;
+        bool is_new = undoes && !item->before.has_rules && !item->before.is_unshared &&
+                      !item->terms.adds_no_rule;
         if (is_new && (item->scope.pattern == NULL || strcmp(item->scope.pattern, "**") == 0)) {
             share_warn(sharing,
                 "%s is left out, since this share undoes an unshare and no rule accepts these %s; "
@@ -343,9 +372,8 @@ share_check_not_renamed(struct sharing *sharing, struct share_item *item, bool i
     return true;
 }
 
-/* Whether the edited policy accepts a part of the scope by a rule for transit. */
-static bool
-passes_on(struct sharing *sharing, const struct policy_scope *scope)
+bool
+share_passes_on(struct sharing *sharing, const struct policy_scope *scope)
 {
     const struct policy_scope_rules rules = policy_scope_rules(scope, sharing->edit.loaded);
     const bool *decides = policy_scope_find_deciders(scope, sharing->edit.loaded, &sharing->arena);
@@ -414,7 +442,7 @@ share_warn_of_transit(struct sharing *sharing, struct share_item *item)
                 !span_starts_with(span_from_text(imported.pattern), span_from_text(prefix.text))) {
                 continue;
             }
-            if (!passes_on(sharing, &item->scope)) {
+            if (!share_passes_on(sharing, &item->scope)) {
                 item->lacks_transit = true;
                 share_warn(sharing,
                     "%s has the prefix of an import, but no import is passed on by it; use "
@@ -460,7 +488,7 @@ share_check_not_prefixed(struct sharing *sharing, const struct share_item *item)
             reason_add(&name, "%s", item->scope.pattern);
             prefixed.pattern = name.text;
             if (policy_edit_find_state(&sharing->edit, prefixed).crosses &&
-                passes_on(sharing, &prefixed)) {
+                share_passes_on(sharing, &prefixed)) {
                 reason_add(&options, " %s", share_option(&prefixed).text);
             }
         }

@@ -2,6 +2,7 @@
 /* ctl_share_list.c - what crosses a link, and what the partner offers in vain. Nobody announces topics, so their rules stand for them. */
 #include <stdlib.h>
 
+#include "admin/common/unshares_json.h"
 #include "base/shell_quote.h"
 #include "ctl/share/ctl_share.h"
 #include "ctl/show/ctl_view.h"
@@ -80,27 +81,37 @@ is_unshared(struct sharing *sharing, const struct policy_scope *side, uint32_t r
 {
     const struct policy_rule_source *rules = policy_scope_rules(side, sharing->before).items;
     for (uint32_t i = 0; rules[rule].origins.count == 1 && i < rule; i++) {
-        if (policy_rule_is_unshared(&rules[i]) && rules[i].functions.count == 0 &&
+        if (policy_rule_is_unshared(&rules[i]) && !policy_scope_is_copy(side, &rules[i]) &&
+            rules[i].functions.count == 0 &&
             text_list_has(&rules[i].origins, rules[rule].origins.items[0])) {
             return true;
         }
     }
-    return policy_rule_is_suspended(policy_section(sharing->before->policy, side->subject),
-        side->direction, rule, &sharing->mem);
+    struct policy *used;
+    CHECK(policy_overlay_apply(sharing->state.overlay, sharing->before->policy, &used));
+    const struct policy *section = policy_section(used, side->subject);
+    const struct advertisement routed = {
+        .origin = rules[rule].origins.count == 1 ? rules[rule].origins.items[0] : SPAN_NONE
+    };
+    bool is_stopped = policy_overlay_find(section, side->direction, &routed).size > 0 ||
+                      policy_rule_is_suspended(section, side->direction, rule, &sharing->mem);
+    policy_unref(used);
+    return is_stopped;
 }
 
-/* Whether the policy accepts nothing of a pattern, as when it is one of a rule's several and unshared. */
+/* Whether nothing of a pattern crosses, as when it is one of a rule's several and unshared. */
 static bool
 is_closed(struct sharing *sharing, struct policy_scope scope, const char *pattern)
 {
-    struct arena arena;
-    arena_init(&arena, &sharing->mem);
     scope.pattern = pattern;
     scope.since = log_sink_now().wall;
-    bool is_proved =
-        policy_scope_prove_closed(&scope, sharing->before, &arena).result == PROVE_HOLDS;
-    arena_destroy(&arena);
-    return is_proved;
+    const struct policy_scope_rules rules = policy_scope_rules(&scope, sharing->before);
+    const bool *decides = policy_scope_find_deciders(&scope, sharing->before, &sharing->arena);
+    bool accepts = decides == NULL;
+    for (uint32_t i = 0; !accepts && i < rules.count; i++) {
+        accepts = decides[i] && rules.items[i].action == POLICY_ACCEPT;
+    }
+    return !accepts || share_state_stops(sharing, &scope);
 }
 
 static void
@@ -109,11 +120,21 @@ add_rules(struct sharing *sharing, struct policy_scope side, json_t *rows)
     static const char *const states[2][2] = { { "not exported", "exported" },
         { "not imported", "imported" } };
     const struct policy_scope_rules rules = policy_scope_rules(&side, sharing->before);
-    bool has_unshare = false;
+    bool has_unshare = sharing->state.overlay != NULL;
+    side.stored = sharing->state.overlay;
+    UNSHARES_EACH (share_state_of_partner(sharing), id, unshare) {
+        const struct policy_scope scope = unshare_scope(unshare);
+        if (!unshare_is_lifted(unshare) && scope.pattern != NULL && scope.subject == side.subject &&
+            scope.direction == side.direction) {
+            add_row(rows, (struct row){ states[side.direction][POLICY_REJECT], side.subject,
+                              span_from_text(scope.pattern), .rule = span_from_text(id) });
+        }
+    }
     for (uint32_t i = 0; i < rules.count; i++) {
         const struct policy_rule_source *rule = &rules.items[i];
         has_unshare = has_unshare || policy_rule_is_unshared(rule);
-        if ((rule->has_valid_until && rule->valid_until.ns <= log_sink_now().wall.ns) ||
+        if (policy_scope_is_copy(&side, rule) ||
+            (rule->has_valid_until && rule->valid_until.ns <= log_sink_now().wall.ns) ||
             (rule->has_valid_from && rule->valid_from.ns > log_sink_now().wall.ns) ||
             (rule->action == POLICY_ACCEPT && is_unshared(sharing, &side, i))) {
             continue;

@@ -108,6 +108,88 @@ check_name(struct sharing *sharing, struct share_item *item, const json_t *funct
     return true;
 }
 
+/* The origin of a name in the scope that another link imports now; empty: there is none. */
+static struct reason
+find_imported_origin(struct sharing *sharing, const struct policy_scope *scope)
+{
+    static const char *const routes[][3] = { { "/v1/functions", "side=imported&limit=1000000",
+                                                 "functions" },
+        { "/v1/topics", NULL, "links" }, { "/v1/services", NULL, "services" } };
+    const char *const *route = routes[scope->subject];
+    const bool is_topic = scope->subject == POLICY_TOPICS;
+    struct reason origin = { "" };
+    json_t *answer = ctl_get(sharing->bridge, route[0], route[1]);
+    CTL_EACH (item, ctl_at(answer, route[2])) {
+        json_t *rows =
+            is_topic ? json_incref(ctl_at(item, "import.topics")) : json_pack("[O]", item);
+        bool is_other =
+            !span_is(ctl_link_name(item, is_topic ? "name" : "link"), sharing->link->name) &&
+            (scope->subject != POLICY_SERVICES || ctl_is(item, "direction", "import"));
+        CTL_EACH (row, is_other ? rows : NULL) {
+            const char *name = ctl_text(row, scope->subject == POLICY_FUNCTIONS ? "name" : "as");
+            if (name[0] != '\0' && share_covers(sharing, scope, name, "")) {
+                reason_set(
+                    &origin, "%s", reason_escape(span_from_text(ctl_text(row, "origin"))).text);
+            }
+        }
+        json_decref(rows);
+    }
+    json_decref(answer);
+    return origin;
+}
+
+/* The row of a denied function has no origin, so the bridge is asked for that. */
+static bool
+has_own_function(struct sharing *sharing, const struct policy_scope *scope, const json_t *functions)
+{
+    bool has = false;
+    CTL_EACH (row, functions) {
+        bool passes = has_function(sharing, scope, row, true);
+        if (has || !(passes || has_function(sharing, scope, row, false))) {
+            continue;
+        }
+        const char *const arguments[][2] = { { "link", sharing->link->name },
+            { "direction", "export" },
+            { "function", ctl_text(row, passes ? "source_name" : "name") } };
+        json_t *answer = ctl_get_query(
+            sharing->bridge, "/v1/policy/explain", arguments, COUNT_OF(arguments), 4096, "");
+        CTL_EACH (one, ctl_at(answer, "explanations")) {
+            has = has || ctl_is(one, "in.origin", sharing->peer->config->bridge.federation);
+        }
+        json_decref(answer);
+    }
+    return has;
+}
+
+/* A new rule for a pattern passes on no import. false: only imports have these functions, so the share would achieve nothing. */
+static bool
+check_not_imported(struct sharing *sharing, struct share_item *item, const json_t *functions)
+{
+    const struct policy_scope *scope = &item->scope;
+    if (!sharing->shares || scope->pattern == NULL || scope->direction != POLICY_EXPORT ||
+        share_passes_on(sharing, scope)) {
+        return true;
+    }
+    const struct reason origin = find_imported_origin(sharing, scope);
+    if (origin.text[0] == '\0') {
+        return true;
+    }
+    struct reason text;
+    reason_set(&text,
+        "%s matches an import from %s, but it exports only what our own cluster has; use "
+        "--transit %s, or a rule with transit: true",
+        share_option(scope).text, origin.text, origin.text);
+    if (scope->subject == POLICY_FUNCTIONS && !item->terms.adds_no_rule && !sharing->peer->force &&
+        !item->before.has_rules && !has_own_function(sharing, scope, functions)) {
+        return peering_fail(sharing->peer, "nothing was changed: %s", text.text);
+    }
+    if (!item->lacks_transit) {
+        share_warn(sharing, "%s", text.text);
+    }
+    item->lacks_transit = true;
+    return true;
+}
+
 bool
 share_live_check_names(struct sharing *sharing)
 {
@@ -115,6 +197,7 @@ share_live_check_names(struct sharing *sharing)
     json_t *functions = share_live_list(sharing, POLICY_FUNCTIONS);
     for (size_t i = 0; sharing->bridge != NULL && i < sharing->item_count; i++) {
         const struct policy_scope *scope = &sharing->items[i].scope;
+        is_good = is_good && check_not_imported(sharing, &sharing->items[i], functions);
         if (scope->subject == POLICY_FUNCTIONS && scope->pattern != NULL) {
             is_good = is_good && check_name(sharing, &sharing->items[i], functions);
         } else if (scope->subject == POLICY_SERVICES && scope->pattern != NULL &&
@@ -550,7 +633,6 @@ share_live_find_use(struct sharing *sharing)
             share_warn(sharing, "the use on sibling %s is unknown: %s", ctl_text(bridge, "bridge"),
                 ctl_text(bridge, "error"));
             calls.is_complete = false;
-            sharing->has_absent_sibling = true;
         }
     }
     for (size_t i = 0; i < sharing->item_count; i++) {

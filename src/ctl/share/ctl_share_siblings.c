@@ -88,7 +88,9 @@ evaluate_partner(
     const json_t *ours =
         json_object_get(ctl_at(json_array_get(bridges, 0), "partners"), federation);
     const json_t *theirs = json_object_get(ctl_at(sibling, "partners"), federation);
-    if (json_equal(ctl_at(ours, "policy"), ctl_at(theirs, "policy"))) {
+    /* Equal digests say nothing of an unshare, unless our file has a rule for it that counts in them. */
+    if (json_equal(ctl_at(ours, "policy"), ctl_at(theirs, "policy")) &&
+        (sharing->shares || !(sharing->state.writes_copies || share_has_obstacle(sharing)))) {
         return SIBLING_DONE;
     }
     bool is_behind = json_object_get(ctl_at(theirs, "policy"),
@@ -120,6 +122,10 @@ static enum standing
 evaluate(struct sharing *sharing, const json_t *bridges, const json_t *sibling)
 {
     const struct config_bridge *config = sharing->peer->config;
+    if (!sharing->shares &&
+        json_object_get(sharing->state.told, ctl_text(sibling, "bridge")) != NULL) {
+        return SIBLING_DONE;
+    }
     enum standing worst = evaluate_partner(sharing, bridges, sibling, sharing->link->federation);
     for (size_t i = 0; !sharing->shares && worst <= SIBLING_CLOSED && i < config->link_count; i++) {
         const struct config_link *link = &config->links[i];
@@ -143,62 +149,6 @@ list_bridges(const struct sharing *sharing)
     return bridges;
 }
 
-bool
-share_siblings_still_share(struct sharing *sharing)
-{
-    json_t *bridges = list_bridges(sharing);
-    bool shares = false;
-    CTL_EACH (sibling, bridges) {
-        enum standing standing =
-            sibling_at == 0 ? SIBLING_DONE : evaluate(sharing, bridges, sibling);
-        shares = shares || standing > SIBLING_CLOSED;
-    }
-    json_decref(bridges);
-    return shares;
-}
-
-/* Keep the reach of the items that `policy` has unshared. Such a transit gains no section. */
-static void
-mark_undos(struct sharing *sharing, struct policy_yaml *policy)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < sharing->item_count; i++) {
-        struct share_item *item = &sharing->items[i];
-        struct policy_scope scope = item->scope;
-        bool is_undo = false;
-        for (scope.subject = 0; scope.subject < POLICY_SUBJECT_COUNT; scope.subject++) {
-            is_undo = is_undo || ((scope.origin != NULL || scope.subject == item->scope.subject) &&
-                                     has_unshared(sharing, policy, scope) &&
-                                     policy_edit_find_state(&sharing->edit, scope).has_rules);
-        }
-        item->terms.keeps_reach |= is_undo && !item->before.is_unshared;
-        if (!is_undo || item->before.has_rules) {
-            sharing->items[count++] = *item;
-        }
-    }
-    sharing->item_count = count;
-}
-
-void
-share_siblings_find_undos(struct sharing *sharing)
-{
-    json_t *bridges = sharing->bridge == NULL ? NULL : ctl_siblings_list(sharing->bridge);
-    CTL_EACH (sibling, bridges) {
-        if (sharing->bridge == NULL || sibling_at == 0 || ctl_at(sibling, "error") != NULL) {
-            continue;
-        }
-        struct ctl passed = *sharing->bridge;
-        passed.sibling = ctl_text(sibling, "address");
-        struct policy_yaml *policy =
-            share_fetch_policy(sharing, &passed, sharing->link->name, &yaml_process_environment);
-        if (policy != NULL) {
-            mark_undos(sharing, policy);
-        }
-        policy_yaml_free(policy);
-    }
-    json_decref(bridges);
-}
-
 void
 share_siblings_send_files(const struct sharing *sharing, json_t *results, FILE *out)
 {
@@ -206,10 +156,6 @@ share_siblings_send_files(const struct sharing *sharing, json_t *results, FILE *
     struct reason why;
     struct reason waiting = { "" };
     bool is_stopped = sharing->bridge == NULL && !peer->files_only;
-    /* repeat_there() runs the unshare on each sibling. That sends no draft, and waits for no reload of a frozen bridge. */
-    if (!sharing->shares && (is_stopped || sharing->applies_alone || sharing->has_absent_sibling)) {
-        return;
-    }
     /* The configuration was loaded before the edit, so only earlier edits count as waiting. */
     if (is_stopped && ctl_in_use_at_start(peer->config, NULL, &why, &waiting) &&
         waiting.text[0] != '\0') {
@@ -232,8 +178,7 @@ write_command(const struct sharing *sharing, struct buf *words)
         ctl_path("%s %s --yes", peer->ctl->command->name, shell_quote(peer->argument).text).text);
     for (size_t i = 0; i < sharing->item_count; i++) {
         const struct policy_scope *scope = &sharing->items[i].scope;
-        if (i == 0 || scope->origin == NULL ||
-            scope->origin != sharing->items[i - 1].scope.origin) {
+        if (!share_item_continues(sharing, i)) {
             buf_add_text(words, ctl_path(" %s", share_option(scope).text).text);
         }
     }
@@ -251,15 +196,14 @@ write_command(const struct sharing *sharing, struct buf *words)
 }
 
 /*
- * Run the command on each sibling that the files have not changed. A share runs only where the
+ * Run the command on each sibling that still lacks the change. A share runs only where the
  * rules were equal to ours, since it could get around conditions that the operator has not seen.
  * Returns an object whose keys are the siblings that have put the change into effect.
  */
 static json_t *
-repeat_there(struct sharing *sharing, json_t *results, FILE *out)
+repeat_there(struct sharing *sharing, const json_t *bridges, json_t *results, FILE *out)
 {
     json_t *confirmed = json_object();
-    json_t *bridges = list_bridges(sharing);
     json_t *expected = expected_siblings_read(sharing->peer->config_file);
     struct buf words = ctl_buf(SIZE_MAX);
     write_command(sharing, &words);
@@ -268,16 +212,20 @@ repeat_there(struct sharing *sharing, json_t *results, FILE *out)
         enum standing standing = bridge_at == 0 ? SIBLING_DONE : evaluate(sharing, bridges, bridge);
         /* Any member of the cluster can claim a name, so ssh gets only authenticated or stored ones. */
         bool is_trusted = standing != SIBLING_AWAY || json_object_get(expected, name) != NULL;
-        if (is_trusted &&
-            (sharing->shares ? standing == SIBLING_BEHIND : standing > SIBLING_CLOSED) &&
-            ctl_sync_run_there(sharing->peer, name, (const char *)words.data, results, out) ==
-                APP_OK) {
+        if (!is_trusted ||
+            !(sharing->shares ? standing == SIBLING_BEHIND : standing > SIBLING_CLOSED)) {
+            continue;
+        }
+        /* The command also exits with 2 there if it cannot reach this bridge. */
+        if (ctl_sync_run_there(sharing->peer, name, (const char *)words.data, results, out) ==
+                APP_OK ||
+            strstr(ctl_text(ctl_sync_find_result(results, name), "output"), SHARE_HOLDS_LINE) !=
+                NULL) {
             (void)json_object_set_new(confirmed, name, json_true());
         }
     }
     buf_destroy(&words);
     json_decref(expected);
-    json_decref(bridges);
     return confirmed;
 }
 
@@ -299,6 +247,20 @@ describe(const struct sharing *sharing, enum standing standing)
                                         : "still has rules that share this";
 }
 
+static void
+print_command(const struct sharing *sharing, bool has_failed, FILE *out)
+{
+    struct buf words = ctl_buf(SIZE_MAX);
+    write_command(sharing, &words);
+    (void)fprintf(out, "%sTo stop it there now, %srun on that sibling%s:\n    mpregctl %s\n",
+        share_state_changes(sharing) ? "A sibling learns of the unshare when it meets a bridge "
+                                       "that has it, unless it runs 0.8.0.\n"
+                                     : "",
+        has_failed ? "correct the error above, and " : "",
+        sharing->peer->ctl->all ? "" : ", or add --all here", (const char *)words.data);
+    buf_destroy(&words);
+}
+
 struct reason
 share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
 {
@@ -307,8 +269,16 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
     bool can_sync = true;
     bool have_run = true; /* all that lack the change have run the command, and do not answer */
     bool has_failed = false;
-    json_t *confirmed = peer->ctl->all ? repeat_there(sharing, results, out) : NULL;
     json_t *bridges = list_bridges(sharing);
+    json_t *confirmed = NULL;
+    for (size_t i = 1; share_state_changes(sharing) && i < json_array_size(bridges); i++) {
+        share_state_tell(sharing, json_array_get(bridges, i));
+    }
+    if (peer->ctl->all) {
+        confirmed = repeat_there(sharing, bridges, results, out);
+        json_decref(bridges);
+        bridges = list_bridges(sharing);
+    }
     CTL_EACH (bridge, bridges) {
         const char *name = ctl_text(bridge, "bridge");
         enum standing standing = bridge_at == 0 ? SIBLING_DONE : evaluate(sharing, bridges, bridge);
@@ -337,13 +307,9 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
         }
     }
     if (line.text[0] != '\0' && have_run) {
-        (void)fputs("The files there have the change. A stopped bridge uses it when it starts. "
-                    "Restart or reload one that hangs.\n",
-            out);
+        (void)fputs("The change is left there, and takes effect when that bridge runs.\n", out);
     } else if (line.text[0] != '\0' && !sharing->shares) {
-        (void)fprintf(out, "To stop it there, %srepeat this command %s.\n",
-            has_failed ? "correct the error above, and " : "",
-            peer->ctl->all ? "on that sibling" : "with --all");
+        print_command(sharing, has_failed, out);
     } else if (line.text[0] != '\0' && can_sync && peer->ctl->all) {
         (void)fputs(
             "To see what keeps the files from that sibling: mpregctl sync --dry-run\n", out);

@@ -21,6 +21,20 @@ add_time(struct reason *text, const char *done, const char *time)
     }
 }
 
+/* Whether the bridge may accept names of the scope by other rules than those that this command has read. */
+static bool
+may_pass(struct sharing *sharing, const struct policy_scope *scope)
+{
+    bool may = !sharing->knows_rules ||
+               (!sharing->shares && sharing->bridge == NULL && !sharing->needs_file);
+    CTL_EACH (change, scope->pattern == NULL ? NULL : sharing->changes) {
+        may = may || (ctl_is(change, "kind", policy_subject_noun(scope->subject)) &&
+                         ctl_is(change, "direction", share_direction(scope)) &&
+                         share_covers(sharing, scope, ctl_text(change, "name"), ""));
+    }
+    return may;
+}
+
 void
 share_items_print(struct sharing *sharing)
 {
@@ -37,7 +51,7 @@ share_items_print(struct sharing *sharing)
                 way, sharing->link->name, scope->pattern);
             continue;
         }
-        bool passes = share_find_resulting(sharing, item, &resulting);
+        bool passes = share_find_resulting(sharing, item, &resulting) || may_pass(sharing, scope);
         if (scope->origin != NULL) {
             reason_set(&what, "all %s with the origin %s", kind, scope->origin);
         } else {
@@ -56,12 +70,8 @@ share_items_print(struct sharing *sharing)
         reason_add(&what, "%s", item->terms.replies ? ", with replies" : "");
         add_time(&what, "kept", item->terms.keep);
         add_time(&what, "cached", item->terms.cache);
-        bool stops = passes || (sharing->has_unread_unshare && item->before.is_unshared);
-        if (!sharing->shares && !stops && sharing->peer->ctl->all) {
-            reason_add(&what, " (on this bridge; the siblings follow)");
-        }
         ctl_print_line("%s %s %s: %s",
-            sharing->shares ? (passes ? "Now" : "Still not") : (stops ? "No longer" : "Was not"),
+            sharing->shares ? (passes ? "Now" : "Still not") : (passes ? "No longer" : "Was not"),
             way, sharing->link->name, what.text);
     }
 }

@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "bridge/topics/rules/provenance.h"
+#include "policy/policy_overlay.h"
 #include "policy/policy_unshared.h"
 
 #define WARN_PAUSE_NS (10 * SEC_NS)
@@ -82,7 +83,7 @@ load_side(struct topic_side *side, const struct policy *section, enum policy_dir
     uint32_t count = section == NULL ? 0 : policy_rule_count(section, direction);
     struct topic_rule *rules = count == 0 ? NULL : arena_take(arena, count * sizeof(*rules));
     bool whole = count == 0 || rules != NULL;
-    bool has_unshare = false;
+    bool has_unshare = policy_overlay_of(section) != NULL;
     side->accepts = side->keeps = side->passes_through = false;
     for (uint32_t i = 0; whole && i < count; i++) {
         struct topic_rule *rule = &rules[i];

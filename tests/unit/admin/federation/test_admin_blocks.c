@@ -43,6 +43,7 @@ static void
 end_blocks(void)
 {
     admin_blocks_end(&admin_us.blocks);
+    admin_unshares_end(&admin_us.unshares);
     admin_siblings_end(&admin_us.siblings);
     tear_down();
 }

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* unshare_routes.c - /v1/unshares: the stored unshares, the rules that they overrule, and their changes. */
+#include "admin/common/unshares_json.h"
+#include "admin/views/admin_bridge.h"
+
+/* For the proofs or the previews of one request. */
+#define SCRATCH_MEMORY_MAX ((size_t)64 * 1024 * 1024)
+
+/* ---- Reading ---- */
+
+/* Append a rule of the link's policy that accepts some names of the unshare, for each section that has one. */
+static void
+add_overruled(const struct admin_bridge *admin, const struct admin_call *call, uint32_t link,
+    const json_t *unshare, json_t *list)
+{
+    const struct policy_file *file = policy_store_in_use(admin->policies)->set.of_link[link];
+    struct policy_scope scope = unshare_scope(unshare);
+    const enum policy_subject last = scope.origin != NULL ? POLICY_SERVICES : scope.subject;
+    struct arena arena;
+    struct mem mem;
+    mem_init(&mem, SCRATCH_MEMORY_MAX);
+    arena_init(&arena, &mem);
+    scope.since = call->now.wall;
+    scope.cluster = bridge_policy_cluster(admin->bridge);
+    for (; file != NULL && scope.subject <= last; scope.subject++) {
+        const struct policy_proof proof = policy_scope_prove_closed(&scope, file->loaded, &arena);
+        if (proof.result == PROVE_BROKEN && proof.rule != POLICY_NO_RULE) {
+            (void)json_array_append_new(list,
+                json_pack("{s:o,s:o,s:o,s:o}", "link",
+                    admin_text(bridge_link_stats(admin->bridge, link).name), "rule",
+                    admin_text(policy_rule_id(policy_section(file->loaded->policy, scope.subject),
+                        scope.direction, proof.rule)),
+                    "names", admin_string(unshare_describe_names(unshare).text), "reason",
+                    admin_string(unshare_describe_author(unshare).text)));
+        }
+    }
+    arena_destroy(&arena);
+}
+
+void
+admin_unshares_serve(void *self, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = self;
+    uint64_t wants_rules = 0;
+    if (!admin_query_number(call, "overruled", 1, &wants_rules)) {
+        return;
+    }
+    json_t *overruled = wants_rules == 1 ? json_array() : NULL;
+    for (uint32_t link = 0; wants_rules == 1 && admin_bridge_seek_link(admin, &link); link++) {
+        UNSHARES_EACH (admin_unshares_of_link(admin, link), id, unshare) {
+            if (!unshare_is_lifted(unshare)) {
+                add_overruled(admin, call, link, unshare, overruled);
+            }
+        }
+    }
+    admin_reply_json(call->response,
+        json_pack("{s:O,s:o*}", "unshares", admin->unshares.set, "overruled", overruled));
+}
+
+/* ---- Changing ---- */
+
+/* An item of `links`, in the form of /v1/policy/differences. */
+static json_t *
+describe_preview(struct span link, const struct overlay_preview *preview)
+{
+    json_t *differences = json_array();
+    uint64_t counts[RIB_DIFFERENCE_KIND_COUNT] = {};
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        const struct rib_comparison *section = &preview->sections[subject];
+        for (uint32_t i = 0; i < section->item_count; i++) {
+            (void)json_array_append_new(
+                differences, admin_policy_describe_difference(&section->items[i], subject));
+        }
+        for (uint32_t kind = 0; kind < RIB_DIFFERENCE_KIND_COUNT; kind++) {
+            counts[kind] += section->counts[kind];
+        }
+    }
+    return json_pack("{s:o,s:o,s:o}", "link", admin_text(link), "counts",
+        admin_policy_describe_counts(counts), "differences", differences);
+}
+
+/* {links, needs_force, news}: what would change if `set` replaced the stored one. NULL: no memory. */
+static json_t *
+preview_set(const struct admin_bridge *admin, const json_t *set)
+{
+    json_t *links = json_array();
+    bool is_whole = set != NULL;
+    bool needs_force = false;
+    struct arena arena;
+    struct mem mem;
+    mem_init(&mem, SCRATCH_MEMORY_MAX);
+    arena_init(&arena, &mem);
+    for (uint32_t link = 0; is_whole && admin_bridge_seek_link(admin, &link); link++) {
+        const struct bridge_link_stats stats = bridge_link_stats(admin->bridge, link);
+        const json_t *partner =
+            json_object_getn(set, (const char *)stats.federation.data, stats.federation.size);
+        struct policy_overlay *overlay;
+        struct overlay_preview preview;
+        if (partner == NULL || json_equal(partner, admin_unshares_of_link(admin, link))) {
+            continue;
+        }
+        is_whole = unshares_create_overlay(partner, &mem, &overlay) &&
+                   bridge_preview_overlay(admin->bridge, link, overlay, &arena, &preview);
+        if (is_whole) {
+            needs_force |= preview.needs_force;
+            (void)json_array_append_new(links, describe_preview(stats.name, &preview));
+        }
+        policy_overlay_unref(overlay);
+    }
+    arena_destroy(&arena);
+    return json_memory_keep(json_pack("{s:o,s:b,s:o}", "links", links, "needs_force", needs_force,
+        "news", is_whole ? unshares_list_news(admin->unshares.set, set) : NULL));
+}
+
+/* The preview of the body's change. NULL: answered with an error. */
+static json_t *
+check_change(const struct admin_bridge *admin, const struct admin_call *call, const json_t *body)
+{
+    const json_t *change = json_object_get(body, "unshares");
+    if (!unshares_are_valid(change)) {
+        (void)admin_reply_error(
+            call->response, 400, "unshares must be a set like that of /v1/unshares");
+        return NULL;
+    }
+    json_t *merged = unshares_merge(admin->unshares.set, change);
+    const size_t count = unshares_count_holding(merged);
+    json_t *preview = NULL;
+    if (count > UNSHARES_MAX && count > unshares_count_holding(admin->unshares.set)) {
+        (void)admin_reply_error(call->response, 409,
+            "too many unshares hold; first reject some of their names in the policy and share "
+            "them, "
+            "or block the partner");
+    } else if ((preview = preview_set(admin, merged)) == NULL) {
+        (void)admin_reply_error(call->response, 500, "no memory");
+    }
+    json_decref(merged);
+    return preview;
+}
+
+void
+admin_unshares_serve_preview(void *self, const struct admin_call *call)
+{
+    json_t *body = admin_parse(call->request->body);
+    json_t *preview = check_change(self, call, body);
+    if (preview != NULL) {
+        admin_reply_json(call->response, preview);
+    }
+    json_decref(body);
+}
+
+void
+admin_unshares_serve_change(void *self, const struct admin_call *call)
+{
+    json_t *body = admin_parse(call->request->body);
+    json_t *preview = check_change(self, call, body);
+    if (json_is_true(json_object_get(preview, "needs_force")) &&
+        !json_is_true(json_object_get(body, "force"))) {
+        (void)admin_reply_error(call->response, 409,
+            "nothing was changed: more names would vanish than guard.withdraw_max allows; "
+            "--dry-run lists them, and --force passes the guard");
+    } else if (preview != NULL &&
+               !admin_unshares_merge(self, json_object_get(body, "unshares"), NULL)) {
+        (void)admin_reply_error(call->response, 500, "no memory");
+    } else if (preview != NULL) {
+        admin_reply_json(call->response, json_incref(preview));
+    }
+    json_decref(preview);
+    json_decref(body);
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * policy_overlay.h - the stored unshares of one partner, which stand above the rules of whatever policy its links have.
+ *
+ * A rule with the id of a stored unshare is only its copy in the file. It is skipped, so that a `share` needs no edit of any file.
+ */
+#ifndef POLICY_POLICY_OVERLAY_H
+#define POLICY_POLICY_OVERLAY_H
+
+#include "policy/pattern.h"
+#include "policy/policy.h"
+
+/* Either `pattern` or `origin` is set. An origin counts for the exports of all subjects. */
+struct policy_unshare {
+    struct span id;
+    bool is_lifted;
+    enum policy_subject subject;
+    enum policy_direction direction;
+    struct span pattern;
+    struct span origin;
+    struct text_list except; /* patterns that were shared again */
+};
+
+/* Immutable, and counted like a policy. */
+struct policy_overlay;
+
+/* Copies what it needs into `mem`, which must outlive it and its policies. The patterns are valid. NULL: no memory. */
+MUST_CHECK struct policy_overlay *policy_overlay_create(
+    const struct policy_unshare *unshares, uint32_t count, struct mem *mem);
+void policy_overlay_unref(struct policy_overlay *overlay);
+
+/*
+ * Set *result to policy_base(policy) below `overlay`, for policy_unref(). Its rules keep their numbers. Either argument may be
+ * NULL. false: no memory.
+ */
+MUST_CHECK bool policy_overlay_apply(
+    struct policy_overlay *overlay, struct policy *policy, struct policy **result);
+
+/* The policy without its overlay, and that overlay. Both take and may return NULL. */
+struct policy *policy_base(struct policy *policy);
+const struct policy_overlay *policy_overlay_of(const struct policy *policy);
+
+/* Whether the rule with this id is the copy of a stored unshare. `overlay` may be NULL. */
+bool policy_overlay_replaces(const struct policy_overlay *overlay, struct span rule_id);
+
+/* The id of an unshare that stops this name in a section; empty: none does. Without a name, only origins count. */
+struct span policy_overlay_find(const struct policy *section, enum policy_direction direction,
+    const struct advertisement *advertisement);
+
+/* Whether an unshare without exceptions has all names of `pattern`. NULL stands for all names. */
+bool policy_overlay_includes(const struct policy *section, enum policy_direction direction,
+    const struct pattern *pattern, struct mem *mem);
+
+/* A hash of the patterns that are stopped in a section. 0: there are none. */
+uint64_t policy_overlay_digest(const struct policy *section, enum policy_direction direction);
+
+#endif

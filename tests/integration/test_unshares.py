@@ -1,0 +1,265 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An unshare is state: it holds on all siblings, whatever happens to files and bridges, until a share lifts it."""
+import contextlib
+import fnmatch
+import os
+import random
+import shutil
+import signal
+
+from hosts import HostsCase
+from mpreg import CallError
+from test_findings import replace
+from test_share_siblings import POLICY, exported
+from world import await_that, free_port
+
+SEEDS = range(int(os.environ.get("UNSHARE_SEEDS", "1")))
+STEPS = int(os.environ.get("UNSHARE_STEPS", "30"))
+TAGS = {"a.get": "public", "a.put": "public", "a.own": "", "b.get": "", "b.put": ""}
+PATTERNS = ("a.get", "b.put", "a.*", "b.*", "*.get", "*.*")
+RULES = """policy: eu
+links: eu
+export:
+  rules:
+    - {id: a, match: {function: 'a.*', tags: {any: public}}, limits: {rate: %d/s}, action: accept}
+    - {id: b, match: {function: 'b.*'}, action: accept}
+    - {id: probe, match: {function: probe}, action: accept}
+"""
+ALLOWED = set(TAGS) - {"a.own"}
+
+
+def matching(pattern):
+    return {name for name in (*TAGS, "c.get", "c.put") if fnmatch.fnmatch(name, pattern)}
+
+
+class UnsharesCase(HostsCase):
+    def setUp(self):
+        super().setUp()
+        self.node = self.world.node("us-node", "us", free_port(), [], [*TAGS.items(), ("probe", "")]).start()
+        self.us, self.eu = self.first_bridge("us", seed=self.node.url), self.first_bridge("eu").start()
+        self.us.start()
+        self.pair(self.eu, self.us, "--import '**'", "--export probe")
+        self.write(self.us, 1000)
+        self.us.ctl("reload")
+
+    def write(self, host, rate, name=POLICY):
+        self.world.write(f"{host.name}/{name}", RULES % rate)
+
+    def add_sibling(self):
+        self.second = self.second_bridge(self.us).start()
+        self.await_siblings()
+        return self.second
+
+    def await_siblings(self):
+        for host in (self.us, self.second):
+            await_that("the siblings have met", lambda host=host: ["partners" in one for one in host.get_json("/v1/siblings?fresh=1")["bridges"]] == [True] * 2)
+
+    def reached(self):
+        """The functions that run when the partner calls all, often enough to use each bridge."""
+        before = len(self.world.executed(self.node))
+        for name in [*TAGS] * 2:
+            with contextlib.suppress(CallError):
+                self.eu.node.call(name, 1)
+        return set(self.world.executed(self.node)[before:])
+
+    def check(self, names, *hosts, when=""):
+        """No other function runs, from the first call on. Each of `hosts` exports these."""
+        def has_settled():
+            reached = self.reached()
+            assert reached <= names, f"{when}: the partner has run {reached - names}"
+            return reached == names and all(exported(host) == names | {"probe"} for host in hosts)
+        await_that(f"{when}: exactly {sorted(names)} cross", has_settled)
+
+
+class OneBridgeTest(UnsharesCase):
+    def test_it_holds_whatever_the_files_and_policies(self):
+        us = self.us
+
+        def holds(when):
+            before = us.read(POLICY)
+            self.assertIn("the policy file is not changed", us.ctl("unshare eu --export b.put --yes"), when)
+            self.check(ALLOWED - {"b.put"}, us, when=when)
+            us.ctl("share eu --export b.put")
+            self.check(ALLOWED, us, when=when)
+            self.assertEqual(us.read(POLICY), before, when)
+
+        self.write(us, 2000, "other.yaml")
+        us.ctl("policy apply other.yaml --confirm-within 1h")
+        holds("unconfirmed")
+        us.ctl("policy confirm")
+        holds("applied")
+        us.ctl("policy reload")
+        good = us.read(POLICY)
+        for when, name, more in (("a draft", POLICY, "guard: {withdraw_max: 90%}\n"), ("a broken policy", POLICY, "export: [\n"),
+                                 ("a broken link", "peers/eu.yaml", "[\n"), ("a broken configuration", "bridge.yaml", "no_such_key: 1\n")):
+            text = us.read(name)
+            us.append(name, more)
+            holds(when)
+            self.world.write(f"us-1/{name}", text)
+        self.world.write(f"us-1/{POLICY}", good + "assert: [always: {export: {function: b.put}}]\n")
+        us.ctl("reload")
+        holds("an assert")
+
+    def test_a_stopped_or_frozen_bridge_reads_it_when_it_runs(self):
+        us = self.us
+        self.write(us, 2000, "other.yaml")
+        us.ctl("policy apply other.yaml")
+        us.popen.send_signal(signal.SIGSTOP)
+        try:
+            us.ctl("unshare eu --export 'b.*' --yes", 2)
+        finally:
+            us.popen.send_signal(signal.SIGCONT)
+        await_that("the record is stored and gone", lambda: not [name for name in os.listdir(us.path("state")) if name.startswith("inbox")])
+        self.check({"a.get", "a.put"}, us)
+        us.kill()
+        us.ctl("share eu --export b.get", 2)
+        us.ctl("unshare eu --export a.put --yes", 2)
+        us.start()
+        self.check({"a.get", "b.get"}, us)
+
+    def test_only_its_rule_remains_without_state_and_files_only_stores_nothing(self):
+        us = self.us
+        us.ctl("unshare eu --export b.put --yes")
+        us.stop()
+        shutil.rmtree(us.path("state"))
+        us.start()
+        self.check(ALLOWED - {"b.put"}, us)
+        us.ctl("share eu --export b.put")
+        self.check(ALLOWED, us)
+
+        us.ctl("unshare eu --export b.get --yes")
+        with_copy = us.read(POLICY)
+        us.ctl("share eu --export b.get")
+        self.world.write(f"us-1/{POLICY}", with_copy)
+        us.ctl("reload")
+        self.check(ALLOWED, us, when="the rule of a lifted unshare")
+        us.ctl("unshare eu --export b.get --files-only")
+        us.ctl("reload")
+        self.check(ALLOWED - {"b.get"}, us)
+        self.write(us, 1000)
+        us.ctl("reload")
+        self.check(ALLOWED, us)
+
+    def test_a_script_gets_around_no_condition_without_yes(self):
+        us = self.us
+        before = us.read(POLICY)
+        us.ctl("share eu --export 'a.*'", 1)
+        us.ctl("unshare eu --export 'a.*' --yes")
+        for options, code in (("", 0), ("", 0), ("--yes", 0), ("--force", 1)):
+            us.ctl(f"share eu --export 'a.*' {options}", code)
+            self.assertEqual(us.read(POLICY), before)
+        self.check(ALLOWED, us)
+        us.ctl("share eu --export 'a.*' --force --yes")
+        self.check(set(TAGS), us)
+
+    def test_it_is_shown_with_its_author_and_time(self):
+        us = self.us
+        us.ctl("unshare eu --export 'b.*' --yes")
+        [shown] = us.json("policy show")["unshares"]
+        by = f"unshared by {shown['author']} on us-1 at {shown['at']}"
+        self.assertRegex(us.ctl("policy show"), rf"eu +export of functions b\.\* +{shown['author']} +us-1")
+        self.assertIn(f"reject by rule '{shown['rule']}': {by}", us.shell("mpregctl explain --export eu b.put || true"))
+        rules = [(one["rule"], one["reason"]) for one in us.get_json("/v1/policy/rules?link=eu")["rules"]]
+        self.assertEqual(rules[:2], [(shown["rule"], by), ("a", None)])
+        self.assertNotIn("overrules", us.ctl("reload"))
+        self.write(us, 1000)
+        self.assertIn(f"an unshare overrules rule 'b' of link eu: the export of functions b.* was {by}", us.ctl("reload"))
+        us.ctl("share eu --export b.get")
+        records = [one for one in us.get_json("/v1/audit")["records"] if one["action"] == "unshares.change"]
+        self.assertEqual({(one["author"], one["subject"], *one["difference"]) for one in records},
+                         {(shown["author"], "eu", text) for text in ("unshared for eu: export of functions b.*", "shared again for eu: export of functions b.get")})
+
+    def test_the_guard_is_asked_beside_an_unconfirmed_policy(self):
+        us = self.us
+        self.world.write("us-1/other.yaml", us.read(POLICY) + "guard: {withdraw_max: 30%}\n")
+        us.ctl("policy apply other.yaml --confirm-within 1h")
+        self.check(ALLOWED, us)
+        us.ctl("unshare eu --export 'b.*' --yes", 1)
+        self.check(ALLOWED, us)
+        us.ctl("unshare eu --export 'b.*' --yes --force")
+        us.ctl("policy rollback")
+        self.check({"a.get", "a.put"}, us)
+
+    def test_a_hub_refuses_to_export_an_import_without_transit(self):
+        eu = self.eu
+        self.pair(self.first_bridge("ap").start(), eu, "--import '**' --prefix eu.")
+        eu.node.await_knows("b.get")
+        before = eu.read("peers/ap.d/policy.yaml")
+        self.assertIn("use --transit us", eu.ctl("share ap --export b.get", 1))
+        self.assertEqual(eu.read("peers/ap.d/policy.yaml"), before)
+        self.assertRegex(eu.ctl("share ap --export '*.*'"), "(?s)only of our own cluster.*use --transit us")
+
+
+class TwoBridgesTest(UnsharesCase):
+    def test_new_and_absent_siblings_learn_it(self):
+        us = self.us
+        us.ctl("unshare eu --export b.put --yes")
+        self.write(us, 1000)
+        us.ctl("reload")
+        second = self.add_sibling()
+        self.check(ALLOWED - {"b.put"}, us, second)
+        second.kill()
+        self.assertIn("mpregctl unshare eu --yes --export b.get", us.ctl("unshare eu --export b.get --yes", 2))
+        second.start()
+        self.check({"a.get", "a.put"}, us, second)
+        self.await_siblings()
+        self.assertEqual(us.get_json("/v1/siblings?fresh=1")["differences"], [])
+        self.assertNotIn("differs", second.ctl("share eu --export b.get"))
+        self.assertIn("unshared-b-get", us.read(POLICY))
+        self.check(ALLOWED - {"b.put"}, us, second)
+
+    def disturb(self, draw, host, backups):
+        """One of the commands and events that must neither end an unshare nor begin one."""
+        def restart(meanwhile=lambda: None):
+            host.kill()
+            meanwhile()
+            host.start()
+            self.await_siblings()
+
+        def run(command):
+            host.shell(f"mpregctl {command} || true")
+
+        def restore():
+            run(f"restore {draw.choice(backups[host.name])} --force")
+
+        def back_up():
+            name = f"../{host.name}.{len(backups[host.name])}"
+            host.ctl(f"backup {name}")
+            backups[host.name].append(name)
+
+        def apply():
+            self.write(host, draw.randrange(1000, 9999), "other.yaml")
+            run("policy apply other.yaml" + draw.choice(("", " --confirm-within 1h")))
+
+        name, action = draw.choice((
+            ("an older file", lambda: (self.write(host, 1000), run("reload"))), ("a draft", lambda: replace(host, POLICY, "/s", "0/s")),
+            ("reload", lambda: run("reload")), ("policy reload", lambda: run("policy reload")), ("apply", apply),
+            ("confirm", lambda: run("policy confirm")), ("rollback", lambda: run("policy rollback")), ("sync", lambda: run("sync --force")),
+            ("cache", lambda: run("share eu --export 'b.*' --cache off")), ("peer", lambda: run("peer accept ../invitation --export '**'")),
+            ("backup", back_up), ("restart", restart), ("restore", lambda: restart(restore))))
+        action()
+        return name
+
+    def test_drawn_commands_change_what_crosses_only_as_the_model_says(self):
+        hosts = (self.us, self.add_sibling())
+        backups = {host.name: [f"../{host.name}.0"] for host in hosts}
+        for host in hosts:
+            host.ctl(f"backup {backups[host.name][0]}")
+        model = {}  # pattern: the names that its unshare still stops
+        for seed in SEEDS:
+            draw, steps = random.Random(seed), []
+            for _ in range(STEPS):
+                host, kind, pattern = draw.choice(hosts), draw.random(), draw.choice(PATTERNS)
+                including = [one for one in model if matching(pattern) <= matching(one)]
+                if kind < 0.25:
+                    steps.append(f"{host.name}: unshare {pattern}")
+                    host.ctl(f"unshare eu --export '{pattern}' --yes")
+                    model[pattern] = matching(pattern)
+                elif kind < 0.55 and any(model[one] & matching(pattern) for one in including):
+                    steps.append(f"{host.name}: share {pattern}")
+                    for _ in range(draw.randrange(1, 3)):
+                        host.ctl(f"share eu --export '{pattern}' --yes")
+                    model = {one: names - matching(pattern) if one in including else names for one, names in model.items() if one != pattern}
+                else:
+                    steps.append(f"{host.name}: {self.disturb(draw, host, backups)}")
+                self.check(ALLOWED.difference(*model.values()), *hosts, when=f"seed {seed}, {steps}")
