@@ -7,6 +7,7 @@ import random
 import shutil
 import signal
 
+import pubsub
 from hosts import HostsCase
 from mpreg import CallError
 from test_findings import replace
@@ -99,6 +100,18 @@ class OneBridgeTest(UnsharesCase):
         self.world.write(f"us-1/{POLICY}", good + "assert: [always: {export: {function: b.put}}]\n")
         us.ctl("reload")
         holds("an assert")
+
+    def test_both_commands_work_with_read_only_files(self):
+        us, folder = self.us, self.us.path("peers/eu.d")
+        us.ctl("unshare eu --export 'b.*' --yes")
+        before = us.read(POLICY)
+        os.chmod(folder, 0o555)
+        self.addCleanup(os.chmod, folder, 0o755)
+        for command, stopped in (("share eu --export 'b.*'", set()), ("unshare eu --export a.get --yes", {"a.get"})):
+            said = us.shell(f"{'setpriv --bounding-set -dac_override' * (os.geteuid() == 0)} mpregctl {command}")
+            self.assertIn("cannot be written", said)
+            self.assertEqual(us.read(POLICY), before)
+            self.check(ALLOWED - stopped, us)
 
     def test_a_stopped_or_frozen_bridge_reads_it_when_it_runs(self):
         us = self.us
@@ -207,6 +220,35 @@ class TwoBridgesTest(UnsharesCase):
         self.assertNotIn("differs", second.ctl("share eu --export b.get"))
         self.assertIn("unshared-b-get", us.read(POLICY))
         self.check(ALLOWED - {"b.put"}, us, second)
+
+    def test_a_sibling_stops_topics_services_and_imports_too(self):
+        us, eu = self.us, self.eu
+        us.ctl("share eu --export-topic 'news.*' --export-service '*.shop' --import math.add")
+        eu.ctl("share us --import-topic 'news.*' --import-service '*.shop' --export math.add")
+        second = self.add_sibling()
+        subscriber = self.enterContext(pubsub.Subscriber(eu.node, "news.*"))
+        pubsub.register_service(self.node, "db", "shop", ttl_seconds=3600)
+
+        def await_topic(topic):
+            number = len(subscriber.messages)
+            await_that(f"{topic} arrives", lambda: (pubsub.publish(self.node, topic, topic), topic in subscriber.payloads()[number:])[1])
+
+        def await_others(cross):
+            await_that(f"the others cross: {cross}", lambda: (bool(pubsub.list_services(eu.node)), self.node.knows("math.add")) == (cross, cross))
+
+        await_topic("news.open")
+        await_others(True)
+        options = "--export-topic news.secret --export-service db.shop --import math.add"
+        self.assertEqual([(one["bridge"], one["result"]) for one in second.json(f"unshare eu {options} --yes")["siblings"]], [("us-1", "done")])
+        second.kill()
+        await_topic("news.open")
+        pubsub.publish(self.node, "news.secret", "news.secret")
+        await_topic("news.last")
+        self.assertNotIn("news.secret", subscriber.payloads())
+        await_others(False)
+        us.ctl(f"share eu {options}")
+        await_topic("news.secret")
+        await_others(True)
 
     def disturb(self, draw, host, backups):
         """One of the commands and events that must neither end an unshare nor begin one."""

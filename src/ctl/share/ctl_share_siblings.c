@@ -282,6 +282,11 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
     CTL_EACH (bridge, bridges) {
         const char *name = ctl_text(bridge, "bridge");
         enum standing standing = bridge_at == 0 ? SIBLING_DONE : evaluate(sharing, bridges, bridge);
+        if (json_object_get(sharing->state.told, name) != NULL &&
+            ctl_sync_find_result(results, name) == NULL) {
+            (void)json_array_append_new(results,
+                json_pack("{s:s,s:s,s:s}", "bridge", name, "result", "done", "output", ""));
+        }
         json_t *result = ctl_sync_find_result(results, name);
         if (standing == SIBLING_DONE ||
             (standing == SIBLING_AWAY && json_object_get(confirmed, name) != NULL)) {
