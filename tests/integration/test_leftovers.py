@@ -11,12 +11,12 @@ class Leftovers(HostsCase):
         self.us, self.eu = (self.first_bridge(name).start() for name in ("us", "eu"))
         self.pair(self.us, self.eu, "--export 'math.*'", "--import 'math.*' --prefix us.")
 
-    def test_restore_says_that_it_undoes_an_unshare(self):
+    def test_restore_keeps_a_later_unshare(self):
         self.us.ctl("backup ../saved")
         self.us.ctl("unshare eu --export math.add --yes")
         self.us.stop()
-        self.assertIn("Repeat each later unshare", self.us.ctl("restore ../saved --force"))
-        self.us.ctl("unshare eu --export math.add --yes --files-only")
+        self.us.ctl("restore ../saved --force")
+        self.assertNotIn("unshared", self.us.read("peers/eu.d/policy.yaml"))
         self.us.start().await_link("eu")
         self.assertNotIn("exported", self.us.ctl("functions").split())
 

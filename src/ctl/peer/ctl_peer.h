@@ -36,7 +36,6 @@ struct peering {
     bool files_only;
     bool is_dry;              /* --dry-run */
     bool edits_only_policies; /* the verb is `share` or `unshare` */
-    bool excuses_other_files; /* errors of policies, keys and tokens do not stop the command */
     bool bridge_hangs;        /* it is treated as stopped; see peering_probe_bridge() */
     bool has_bundle;          /* the verb is `backup` or `restore` */
     FILE *sibling_errors;     /* gets the siblings' standard error; NULL: they inherit ours */
