@@ -5,11 +5,14 @@
 #include "base/ascii.h"
 #include "base/order.h"
 #include "base/utf8.h"
+#include "core/json/json_number.h"
 #include "core/json/json_write.h"
 
 struct sorting {
     struct buf *out;
     const struct json_doc *doc;
+    enum json_form form;
+    struct span without;
     struct arena *arena;
 };
 
@@ -35,11 +38,8 @@ add_character(struct buf *out, uint32_t character)
 }
 
 static void
-write_text(const struct sorting *sorting, struct span text)
+add_in_ascii(struct buf *out, struct span text)
 {
-    struct buf *out = sorting->out;
-    out->overflowed = out->overflowed || text.data == NULL;
-    buf_add_u8(out, '"');
     size_t size;
     for (size_t at = 0; at < text.size; at += size) {
         size = utf8_sequence_size(text, at);
@@ -49,6 +49,19 @@ write_text(const struct sorting *sorting, struct span text)
         } else {
             add_character(out, utf8_decode(span_after(text, at)));
         }
+    }
+}
+
+static void
+write_text(const struct sorting *sorting, struct span text)
+{
+    struct buf *out = sorting->out;
+    out->overflowed = out->overflowed || text.data == NULL;
+    buf_add_u8(out, '"');
+    if (sorting->form == JSON_FORM_ASCII) {
+        add_in_ascii(out, text);
+    } else {
+        json_add_escaped(out, text);
     }
     buf_add_u8(out, '"');
 }
@@ -88,9 +101,18 @@ write_object(const struct sorting *sorting, uint32_t object)
     }
     order_sort(sorted, count, compare_members);
     buf_add_u8(out, '{');
+    const char *comma = "";
     for (uint32_t i = 0; i < count; i++) {
         const struct member *member = sorted[i];
-        buf_add_text(out, i == 0 ? "" : ",");
+        const struct member *next = i + 1 < count ? sorted[i + 1] : NULL;
+        if ((object == 0 && sorting->without.size > 0 &&
+                span_equal(member->key, sorting->without)) ||
+            (sorting->form == JSON_FORM_REREAD && next != NULL &&
+                span_equal(member->key, next->key))) {
+            continue;
+        }
+        buf_add_text(out, comma);
+        comma = ",";
         write_text(sorting, member->key);
         buf_add_u8(out, ':');
         write_value(sorting, member->value);
@@ -118,8 +140,14 @@ write_value(const struct sorting *sorting, uint32_t index)
     case JSON_KIND_NULL:
     case JSON_KIND_FALSE:
     case JSON_KIND_TRUE:
-    case JSON_KIND_NUMBER:
         buf_add(sorting->out, json_raw(sorting->doc, index));
+        break;
+    case JSON_KIND_NUMBER:
+        if (sorting->form == JSON_FORM_REREAD) {
+            json_add_reread_number(sorting->out, json_raw(sorting->doc, index), sorting->arena);
+        } else {
+            buf_add(sorting->out, json_raw(sorting->doc, index));
+        }
         break;
     case JSON_KIND_STRING:
         write_text(sorting, json_read_text(sorting->doc, index, sorting->arena));
@@ -134,8 +162,11 @@ write_value(const struct sorting *sorting, uint32_t index)
 }
 
 void
-json_write_sorted(struct buf *out, const struct json_doc *doc, struct arena *arena)
+json_write_sorted(struct buf *out, const struct json_doc *doc, enum json_form form,
+    struct span without, struct arena *arena)
 {
-    const struct sorting sorting = { .out = out, .doc = doc, .arena = arena };
+    const struct sorting sorting = {
+        .out = out, .doc = doc, .form = form, .without = without, .arena = arena
+    };
     write_value(&sorting, 0);
 }

@@ -68,7 +68,8 @@ static const struct {
     [DIALECT_0_3] = { .name = "0.3",
         .habits = { .qualifies_names = true,
             .closes_on_exception = true,
-            .extends_responses = true } },
+            .extends_responses = true,
+            .judges_publications = true } },
 };
 
 static_assert(BUILT_IN_COUNT < 32, "a survey has one bit for each command");

@@ -97,6 +97,8 @@ struct dialect_habits {
     bool closes_on_exception;
     /* Requests and responses have `headers` and a trace. An error has `retryable`, and its reason is in `details`. */
     bool extends_responses;
+    /* The namespace policy also judges publications, and drops those that it denies without a word. */
+    bool judges_publications;
 };
 
 const struct dialect_habits *dialect_habits(enum dialect dialect);

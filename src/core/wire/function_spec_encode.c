@@ -196,7 +196,7 @@ make_digest(struct buf *text, struct mem *mem, struct arena *arena)
     buf_init(&sorted, mem, SORTED_SIZE_MAX);
     buf_add_u8(text, '}');
     if (!text->overflowed && json_scan(buf_span(text), NULL, 0, &tape, &doc, NULL) == JSON_OK) {
-        json_write_sorted(&sorted, &doc, arena);
+        json_write_sorted(&sorted, &doc, JSON_FORM_ASCII, SPAN_NONE, arena);
         sha256_write(buf_span(&sorted), digest);
         made = sorted.overflowed ? SPAN_NONE : arena_copy(arena, span_from(digest, sizeof(digest)));
     }

@@ -33,16 +33,15 @@ static const struct {
     { "membership_indirect_probe", GOSSIP_OTHER_KNOWN },
 };
 
-static bool
-parse_type(struct span text, enum gossip_type *type)
+static enum gossip_type
+parse_type(struct span text)
 {
     for (size_t i = 0; i < COUNT_OF(types); i++) {
         if (span_is(text, types[i].text)) {
-            *type = types[i].type;
-            return true;
+            return types[i].type;
         }
     }
-    return false;
+    return GOSSIP_UNKNOWN;
 }
 
 /* {node: count}: no empty name, no negative count. */
@@ -89,9 +88,7 @@ gossip_decode(const struct envelope *envelope, struct message_scratch *scratch,
     *gossip = (struct gossip){ .ttl = GOSSIP_TTL, .max_hops = GOSSIP_HOPS_MAX };
     enum message_result result =
         message_read(&reader, envelope->body, "payload", fields, COUNT_OF(fields));
-    if (result == MESSAGE_OK && !parse_type(gossip->type_text, &gossip->type)) {
-        return message_refuse(&reader, MESSAGE_BAD_VALUE, "message_type");
-    }
+    gossip->type = parse_type(gossip->type_text);
     if (result == MESSAGE_OK && clock != 0) {
         gossip->vector_clock = json_raw(&envelope->doc, clock);
         result = check_vector_clock(&reader, clock);
@@ -105,18 +102,17 @@ gossip_may_travel(const struct gossip *gossip, struct span own_url, struct wall 
     bool alive = !gossip->has_expiry || now.ns <= gossip->expires_at.ns;
     bool has_room = gossip->hop_count < gossip->max_hops && gossip->ttl > 0 &&
                     gossip->propagation_path.count < PATH_COUNT_MAX;
-    return alive && has_room && !text_list_has(&gossip->propagation_path, own_url) &&
+    return gossip->type != GOSSIP_UNKNOWN && alive && has_room &&
+           !text_list_has(&gossip->propagation_path, own_url) &&
            !text_list_has(&gossip->seen_by, own_url);
 }
 
-/* {"role":"fabric-gossip","payload":{ and what names the message, up to its own payload's key. */
+/* GOSSIP_ENVELOPE_HEAD and what names the message, up to its own payload's key. */
 static struct json_writer
 begin_message(struct buf *out, struct span message_id, struct span type_text, struct span sender_id)
 {
     struct json_writer writer = json_write_into(out);
-    json_begin_object(&writer);
-    json_put_text(&writer, "role", "fabric-gossip");
-    json_put_object(&writer, "payload");
+    json_write_part(&writer, SPAN(GOSSIP_ENVELOPE_HEAD "{"), false);
     json_put_string(&writer, "message_id", message_id);
     json_put_string(&writer, "message_type", type_text);
     json_put_string(&writer, "sender_id", sender_id);

@@ -8,11 +8,15 @@
 
 #include "core/wire/envelope.h"
 
+/* The start of each gossip message that we write. Its object and one `}` follow. */
+#define GOSSIP_ENVELOPE_HEAD "{\"role\":\"fabric-gossip\",\"payload\":"
+
 enum gossip_type {
     GOSSIP_CATALOG_UPDATE = 0,
     GOSSIP_ROUTE_ADVERTISEMENT,
     GOSSIP_ROUTE_WITHDRAWAL,
     GOSSIP_OTHER_KNOWN, /* a type of cluster-protocol.md 4.1 that has no meaning for us */
+    GOSSIP_UNKNOWN, /* it is not passed on, since a server closes the connection on a type that it lacks */
 };
 
 struct gossip {
@@ -35,7 +39,7 @@ struct gossip {
     struct span vector_clock; /* raw JSON, or empty */
 };
 
-/* A type not in cluster-protocol.md 4.1, a vector clock's empty key or negative value: MESSAGE_BAD_VALUE. */
+/* A vector clock's empty key or negative value: MESSAGE_BAD_VALUE. */
 MUST_CHECK enum message_result gossip_decode(const struct envelope *envelope,
     struct message_scratch *scratch, struct gossip *gossip, struct message_fault *fault);
 

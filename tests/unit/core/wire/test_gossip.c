@@ -124,8 +124,6 @@ static const struct fault_case {
         MESSAGE_BAD_VALUE, "message_id" },
     { GOSSIP("\"message_id\":\"m\",\"message_type\":\"rumor\",\"sender_id\":\"\""),
         MESSAGE_BAD_VALUE, "sender_id" },
-    { GOSSIP("\"message_id\":\"m\",\"message_type\":\"nonsense\",\"sender_id\":\"a\""),
-        MESSAGE_BAD_VALUE, "message_type" },
     { GOSSIP(MINIMAL ",\"sender_id\":\"b\""), MESSAGE_DUPLICATE_KEY, "sender_id" },
     { GOSSIP(MINIMAL ",\"payload\":[]"), MESSAGE_NOT_OBJECT, "payload" },
     { GOSSIP(MINIMAL ",\"vector_clock\":[]"), MESSAGE_NOT_OBJECT, "vector_clock" },
@@ -275,4 +273,17 @@ TEST(own_snapshot_stays_with_its_receiver)
                "\"expires_at\":301.5,\"propagation_path\":[],\"seen_by\":[]"));
     ck_assert_int_eq(decode(buf_span(&wire.out), &gossip), MESSAGE_OK);
     ck_assert(!gossip_may_travel(&gossip, SPAN("other"), (struct wall){ 0 }));
+}
+
+TEST(an_unknown_type_is_read_but_does_not_travel)
+{
+    struct gossip gossip;
+    ck_assert_int_eq(
+        decode(
+            SPAN(GOSSIP(
+                "\"message_id\":\"m\",\"message_type\":\"mgmt_audit_digest\",\"sender_id\":\"a\"")),
+            &gossip),
+        MESSAGE_OK);
+    ck_assert_int_eq(gossip.type, GOSSIP_UNKNOWN);
+    ck_assert(!gossip_may_travel(&gossip, SPAN("me"), (struct wall){ 1 }));
 }
