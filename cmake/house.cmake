@@ -184,6 +184,13 @@ function(house_add_training_test source)
     set_tests_properties(unit/training PROPERTIES LABELS unit TIMEOUT 300)
 endfunction()
 
+# With sanitizers these take 40 % of the time of all unit tests. So they and the property tests are left to the target `long-tests` there.
+set(long_unit_tests test_admin_quiet_topics test_after_changes test_bridge_flood test_flow_breaks test_flows test_link_refusal
+    test_link_scheduler test_lost_functions test_policy_files test_yaml)
+if(MPREG_SANITIZE)
+    add_custom_target(long-tests)
+endif()
+
 # One program a file, run from the root. Sanitizers want the tests in one process.
 function(house_add_tests kind)
     house_glob(sources ${ARGN})
@@ -211,6 +218,13 @@ function(house_add_tests kind)
         if(MPREG_SANITIZE)
             set_tests_properties(${kind}/${name} PROPERTIES ENVIRONMENT
                 "CK_FORK=no;UBSAN_OPTIONS=print_stacktrace=1")
+            if(name IN_LIST long_unit_tests)
+                set_tests_properties(${kind}/${name} PROPERTIES LABELS unit-long)
+            endif()
+            if(name IN_LIST long_unit_tests OR kind STREQUAL "property")
+                set_target_properties(${kind}_${name} PROPERTIES EXCLUDE_FROM_ALL ON)
+                add_dependencies(long-tests ${kind}_${name})
+            endif()
         endif()
     endforeach()
 endfunction()
