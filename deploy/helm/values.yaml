@@ -64,6 +64,10 @@ cluster:
   ipFamily: IPv4
   # For wss://, a Secret with tls.crt, tls.key and ca.crt. Bridges then advertise POD.RELEASE.NAMESPACE.svc instead of their address.
   tlsSecret: ""
+  # If the servers have rpc_auth_token: a Secret with it under the key token.
+  tokenSecret: ""
+  # If they have fabric_gossip_require_hmac: a Secret with their fabric_gossip_hmac_secret under the key gossip-secret.
+  gossipSecret: ""
 
 # A Service for each bridge, RELEASE-link-N, where partners dial it.
 service:

@@ -59,7 +59,10 @@ Prints the path of each whole number, which is usually unchanged, and fails for 
 {{- if and $config.cluster.tls (not .Values.cluster.tlsSecret) }}
 {{- fail "the configuration has cluster.tls: put its files into a Secret, and name that in cluster.tlsSecret" }}
 {{- end }}
-{{- $cluster := omit $config.cluster "listen" "advertise" "tls" }}
+{{- if or (and $config.cluster.token_file (not .Values.cluster.tokenSecret)) (and $config.cluster.gossip_secret_file (not .Values.cluster.gossipSecret)) }}
+{{- fail "the configuration has cluster.token_file or cluster.gossip_secret_file: put each value into a Secret, and name that in cluster.tokenSecret or cluster.gossipSecret" }}
+{{- end }}
+{{- $cluster := omit $config.cluster "listen" "advertise" "tls" "token_file" "gossip_secret_file" }}
 {{- $_ := set $cluster "seeds" $seeds }}
 {{- $_ = set $cluster "cluster_id" (has $cluster.cluster_id (list "" (first list)) | ternary $config.bridge.federation $cluster.cluster_id) }}
 {{- $_ = set $config "cluster" $cluster }}
@@ -105,6 +108,12 @@ tls: {cert_file: cluster/tls.crt, key_file: cluster/tls.key, ca_file: cluster/ca
 # Not the pod's name: after a restart, the cluster's DNS gives the old address for up to 30 s.
 advertise: "ws://{{ eq $root.Values.cluster.ipFamily "IPv6" | ternary "[${POD_IP}]" "${POD_IP}" }}:{{ last . }}"
 {{- end }}
+{{- if $root.Values.cluster.tokenSecret }}
+token_file: cluster/token
+{{- end }}
+{{- if $root.Values.cluster.gossipSecret }}
+gossip_secret_file: cluster/gossip-secret
+{{- end }}
 {{- end }}
 
 {{- define "mpreg.bridgeYaml" -}}
@@ -141,7 +150,7 @@ watch_files: true
 {{- define "mpreg.restartChecksum" -}}
 {{- $config := include "mpreg.config" . | fromJson }}
 {{- $restart := pick $config "bridge" "link_handshakes" "proxy_protocol_from" "monitoring" "state_max" "confine" }}
-{{- list (omit $config.cluster "seeds") .Values.cluster $restart | toJson | sha256sum }}
+{{- list (omit $config.cluster "seeds") (pick .Values.cluster "ipFamily" "tlsSecret") $restart | toJson | sha256sum }}
 {{- end }}
 
 {{/* The sources of a projected volume for the operator's Secrets. */}}
@@ -157,6 +166,12 @@ watch_files: true
 - secret:
     name: {{ quote . }}
     items: [{key: tls.crt, path: cluster/tls.crt}, {key: tls.key, path: cluster/tls.key}, {key: ca.crt, path: cluster/ca.crt}]
+{{- end }}
+{{- with .Values.cluster.tokenSecret }}
+- secret: {name: {{ quote . }}, items: [{key: token, path: cluster/token}]}
+{{- end }}
+{{- with .Values.cluster.gossipSecret }}
+- secret: {name: {{ quote . }}, items: [{key: gossip-secret, path: cluster/gossip-secret}]}
 {{- end }}
 {{- end }}
 

@@ -63,7 +63,7 @@ warning: the NetworkPolicy blocks the seed {{ $host }}, unless that is a pod of 
 {{- define "mpreg.warnings" -}}
 {{- $values := .Values }}
 {{- $ignored := dict }}
-{{- $own := list "bridge.name" "cluster.listen" "cluster.advertise" "cluster.tls" "tls.cert_file" "tls.key_file" "link_listen" "admin" "state_dir" "watch_files" }}
+{{- $own := list "bridge.name" "cluster.listen" "cluster.advertise" "cluster.tls" "cluster.token_file" "cluster.gossip_secret_file" "tls.cert_file" "tls.key_file" "link_listen" "admin" "state_dir" "watch_files" }}
 {{- range include "mpreg.presentKeys" (list $values.config $own) | splitList " " | compact }}
 {{- $_ := set $ignored (print "config." .) "the chart sets it" }}
 {{- end }}
@@ -72,7 +72,7 @@ warning: the NetworkPolicy blocks the seed {{ $host }}, unless that is a pod of 
 {{- range $key, $_ := omit (kindIs "map" $admin | ternary $admin dict) "listen" "token_file" }}
 {{- $_ := set $ignored (printf "admin.%s of bridge.yaml" $key) "the chart sets the admin interface" }}
 {{- end }}
-{{- $own = list "node.cluster_id" "node.listen" "node.advertise" "node.seeds" "node.tls" "admin" "watch_files" }}
+{{- $own = list "node.cluster_id" "node.listen" "node.advertise" "node.seeds" "node.tls" "node.token_file" "node.gossip_secret_file" "admin" "watch_files" }}
 {{- range include "mpreg.presentKeys" (list $values.node.config $own) | splitList " " | compact }}
 {{- $_ := set $ignored (print "node.config." .) "the chart sets it" }}
 {{- end }}

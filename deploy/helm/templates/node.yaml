@@ -17,7 +17,7 @@
 {{- $config := merge (include "mpreg.nodeConfig" . | fromJson) (dict "node" dict "leave_time" "35s" "log" (dict "format" "json")) -}}
 node.yaml: |
   node:
-    {{- set (merge (dict "seeds" $seeds) (omit $config.node "listen" "advertise" "tls")) "cluster_id" $cluster.cluster_id | toYaml | nindent 4 }}
+    {{- set (merge (dict "seeds" $seeds) (omit $config.node "listen" "advertise" "tls" "token_file" "gossip_secret_file")) "cluster_id" $cluster.cluster_id | toYaml | nindent 4 }}
     {{- include "mpreg.member" (list . (print (include "mpreg.name" .) "-nodes") 9101) | nindent 4 }}
   admin: {listen: "127.0.0.1:9180"}
   watch_files: true
@@ -93,7 +93,7 @@ spec:
   template:
     metadata:
       {{- /* What a reload does not apply: a worker does not read its modules again. */}}
-      {{- $restart := list $cluster.cluster_id .Values.cluster .Values.node.files (omit $config "functions" "workers" "log") | toJson | sha256sum }}
+      {{- $restart := list $cluster.cluster_id (pick .Values.cluster "ipFamily" "tlsSecret") .Values.node.files (omit $config "functions" "workers" "log") | toJson | sha256sum }}
       {{- include "mpreg.podMetadata" (list . "mpreg.labels" "mpreg-node" (dict "checksum/restart" $restart)) | nindent 6 }}
     spec:
       {{- include "mpreg.account" .Values.node.serviceAccountName | nindent 6 }}
