@@ -233,9 +233,9 @@ groups:
       - alert: MpregBridgeFault
         expr: >-
           label_replace(
-          mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed", explained_by!="silence"} > 0
+          mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed|gossip-secret-differs", explained_by!="silence"} > 0
           or mpreg_findings{id=~"link-stalls|reconnect-failing|certificate-refused|bridge-cloned|still-shared|two-carriers", explained_by!="silence"} > 0
-          or mpreg_findings{id=~"topics-stopped|state-on-network|access-log-failing", explained_by=""} > 0,
+          or mpreg_findings{id=~"topics-stopped|server-denies-topic|state-on-network|access-log-failing", explained_by=""} > 0,
           "rule", "$1", "id", "(.*)")
         for: 1m
         labels: {severity: error}
@@ -246,7 +246,7 @@ groups:
       - alert: MpregClusterRedundancyLost
         # It begins in the same evaluation as MpregBridgeFault, and so in time to inhibit it.
         expr: >-
-          mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed", explained_by!="silence"} > 0
+          mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed|gossip-secret-differs", explained_by!="silence"} > 0
           and on (job, instance, id, subject) mpreg_finding_info{harm="redundancy"}
           and on (job, instance, id, subject) ALERTS{alertname="MpregBridgeFault", alertstate="firing"}
         labels: {severity: warning}
@@ -404,7 +404,7 @@ groups:
       - alert: MpregNotReady
         expr: >-
           mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost|MpregBridgeFault", alertstate="firing"}
-          unless on (job, instance) mpreg_findings{explained_by="silence", id=~"link-down|link-stalls|cluster-lost|deferred|member-.*|server-.*|offers-not-listed"}
+          unless on (job, instance) mpreg_findings{explained_by="silence", id=~"link-down|link-stalls|cluster-lost|deferred|member-.*|server-.*|offers-not-listed|gossip-secret-differs"}
         for: 5m
         labels: {severity: error}
         annotations:

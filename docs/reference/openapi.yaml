@@ -2155,13 +2155,15 @@ components:
               items:
                 type: object
                 required: [url, is_bridge, is_server, cluster_id, state, silent, dialed, inbound, status_at, lost_at, clock_offset_seconds,
-                  resources, dialect, keeps_closing]
+                  resources, dialect, keeps_closing, is_drained, gossip_signature]
                 properties:
                   url: {type: string, description: the member's URL}
                   is_bridge: {type: boolean, description: whether it is a bridge}
                   is_server: {type: boolean, description: whether it is known to be an MPREG server}
                   dialect: {type: [string, "null"], enum: ["0.1", "0.3", unknown, null], description: a server's version of MPREG}
                   keeps_closing: {type: boolean, description: "the condition of the finding `server-closes-connection`"}
+                  is_drained: {type: boolean, description: "the condition of the finding `server-drained`"}
+                  gossip_signature: {type: string, enum: [fits, unexpected, missing, wrong], description: "how its last gossip was signed, judged by `gossip_secret_file`"}
                   cluster_id: {type: string, description: its cluster}
                   state: {type: string, enum: [up, down], description: whether it is connected}
                   silent:

@@ -158,7 +158,7 @@ describe_node(struct member *member, const struct member_node *node)
 {
     bool up = node->dialed_up || node->inbound_up;
     const struct catalog_node *known = catalog_find_node(member_catalog(member), node->url);
-    return json_pack("{s:o,s:b,s:o,s:s,s:b,s:b,s:b,s:o,s:o,s:o,s:o,s:b,s:b,s:s?}", "url",
+    return json_pack("{s:o,s:b,s:o,s:s,s:b,s:b,s:b,s:o,s:o,s:o,s:o,s:b,s:b,s:b,s:s,s:s?}", "url",
         admin_text(node->url), "is_bridge", member_is_bridge(member, node->url), "cluster_id",
         admin_text(node->cluster_id), "state", up ? "up" : "down", "silent",
         up && !member_is_answering(member, node->url), "dialed", node->dialed_up, "inbound",
@@ -167,7 +167,8 @@ describe_node(struct member *member, const struct member_node *node)
         admin_time_or_null(node->lost_at), "clock_offset_seconds",
         node->known_clock ? json_real((double)node->clock_offset_ns / (double)SEC_NS) : json_null(),
         "resources", known == NULL ? json_array() : admin_texts(&known->descriptor.resources),
-        "is_server", node->is_server, "keeps_closing", node->keeps_closing, "dialect",
+        "is_server", node->is_server, "keeps_closing", node->keeps_closing, "is_drained",
+        node->is_drained, "gossip_signature", gossip_signature_name(node->signature), "dialect",
         node->is_dialect_unknown ? "unknown"
         : node->is_server        ? dialect_name(node->dialect)
                                  : NULL);

@@ -172,6 +172,7 @@ daemon_open_cluster(struct daemon *daemon)
     struct ws_tls listen;
     struct ws_tls dial;
     struct runtime_cluster_port port = config_cluster_port(daemon->config.cluster, &listen, &dial);
+    port.token = daemon->tokens.cluster_secrets[DAEMON_CLUSTER_TOKEN];
     return daemon_check(daemon, runtime_open_cluster(daemon->runtime, &port, &reason), &reason);
 }
 
@@ -212,7 +213,7 @@ daemon_open_admin(struct daemon *daemon, struct admin *admin, struct admin_monit
         .source = admin_runtime_source(daemon->runtime) };
     daemon->tokens.admin = admin;
     daemon->tokens.runtime = daemon->runtime;
-    daemon_tokens_configure(&daemon->tokens, config);
+    daemon_tokens_configure(&daemon->tokens, config, daemon->config.cluster);
     admin_monitor_add_listener(
         monitor, "internal", cluster->secure ? "wss" : "ws", &cluster->address);
     admin_monitor_add_listener(
@@ -336,7 +337,7 @@ daemon_follow(struct daemon *daemon, const struct daemon_config *config, struct 
     runtime_set_leave_time(daemon->runtime, config->leave_time_ns);
     daemon->sink.log.level = config->log->level;
     daemon->sink.format = config->log->format;
-    daemon_tokens_configure(&daemon->tokens, config->admin);
+    daemon_tokens_configure(&daemon->tokens, config->admin, config->cluster);
     /* A token may have changed since the reload read it. */
     daemon_tokens_refresh(&daemon->tokens);
 }

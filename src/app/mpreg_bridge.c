@@ -254,6 +254,7 @@ run_bridge(
     const struct runtime_engine engine = {
         .self = settings, .step = step, .deadline = deadline, .memory_used = memory_used
     };
+    daemon_tokens_attach(&daemon->tokens, bridge_member(settings->admin->bridge));
     if (!daemon_set_engine(daemon, &engine, bridge_settings_watch(settings), describe)) {
         return APP_FAILED;
     }

@@ -178,6 +178,7 @@ run_node(struct daemon *daemon, const struct config_node *config, struct service
     const struct runtime_engine engine = {
         .self = service, .step = step, .deadline = deadline, .memory_used = memory_used
     };
+    daemon_tokens_attach(&daemon->tokens, node_member(service->admin.node));
     if (!daemon_set_engine(daemon, &engine, watch_files(service), describe)) {
         return APP_FAILED;
     }

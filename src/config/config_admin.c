@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/ascii.h"
 #include "base/decode.h"
 #include "base/shell_quote.h"
 #include "config/config_common.h"
@@ -108,10 +109,10 @@ is_token(const char *text)
 }
 
 bool
-config_token_read(const char *path, char token[CONFIG_TOKEN_SIZE_MAX + 1])
+config_secret_read(const char *path, char secret[CONFIG_TOKEN_SIZE_MAX + 1])
 {
     static const char white[] = " \t\r\n";
-    char text[CONFIG_TOKEN_SIZE_MAX + 2];
+    char text[CONFIG_TOKEN_SIZE_MAX + 3]; /* with CRLF */
     if (!read_small_file(path, text, sizeof(text))) {
         return false;
     }
@@ -120,8 +121,14 @@ config_token_read(const char *path, char token[CONFIG_TOKEN_SIZE_MAX + 1])
     while (size > 0 && strchr(white, first[size - 1]) != NULL) {
         size--;
     }
-    (void)snprintf(token, CONFIG_TOKEN_SIZE_MAX + 1, "%.*s", (int)size, first);
-    return is_token(token);
+    (void)snprintf(secret, CONFIG_TOKEN_SIZE_MAX + 1, "%.*s", (int)size, first);
+    return size > 0 && size <= CONFIG_TOKEN_SIZE_MAX && !ascii_has_control(span_from_text(secret));
+}
+
+bool
+config_token_read(const char *path, char token[CONFIG_TOKEN_SIZE_MAX + 1])
+{
+    return config_secret_read(path, token) && is_token(token);
 }
 
 /* The token in the `token_file` of `node`. NULL: there is none, or reported. */

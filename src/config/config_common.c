@@ -150,6 +150,9 @@ static const struct yaml_key cluster_keys[] = {
         .check = config_check_namespace, .on_reload = YAML_RESTART),
     YAML_TEXTS(struct config_cluster, origins, origin_count, "allowed_origins", .or_one = true,
         .max = LIST_COUNT_MAX, .check = check_origin, .on_reload = YAML_RESTART),
+    YAML_TEXT(struct config_cluster, token.file, "token_file", .on_reload = YAML_LIVE),
+    YAML_TEXT(
+        struct config_cluster, gossip_secret.file, "gossip_secret_file", .on_reload = YAML_LIVE),
     YAML_GROUP(struct config_cluster, tls, &tls_shape, "tls"),
 };
 const struct yaml_shape config_node_cluster_shape =
@@ -374,6 +377,27 @@ check_tls(struct config_cluster *cluster, const char *folder, struct yaml_errors
     }
 }
 
+static void
+read_secret(const struct yaml_node *node, const char *key, const char *folder,
+    struct yaml_errors *errors, struct config_secret *secret)
+{
+    char text[CONFIG_TOKEN_SIZE_MAX + 1];
+    config_resolve_file(node, key, folder, errors, &secret->file);
+    if (secret->file == NULL || access(secret->file, R_OK) != 0) {
+        return;
+    }
+    config_warn_of_readers(node, key, secret->file, errors);
+    if (!config_secret_read(secret->file, text)) {
+        YAML_FAIL(errors, yaml_find(node, key),
+            "%s.%s: '%s' does not contain one line of 1 to 512 bytes", yaml_path(node).text, key,
+            secret->file);
+        yaml_errors_hint(errors, "write only the value that the servers have, without quotes");
+        return;
+    }
+    char *copy = config_take(node->doc, strlen(text) + 1, errors);
+    secret->text = copy == NULL ? NULL : memcpy(copy, text, strlen(text) + 1);
+}
+
 void
 config_cluster_check(struct config_cluster *cluster, const char *folder, struct yaml_errors *errors)
 {
@@ -383,6 +407,8 @@ config_cluster_check(struct config_cluster *cluster, const char *folder, struct 
     check_listen(cluster, errors);
     check_seeds(cluster, errors);
     check_tls(cluster, folder, errors);
+    read_secret(cluster->yaml, "token_file", folder, errors, &cluster->token);
+    read_secret(cluster->yaml, "gossip_secret_file", folder, errors, &cluster->gossip_secret);
     config_check_unique(cluster->yaml, "resources", errors);
     config_check_unique(cluster->yaml, "tags", errors);
 }

@@ -78,6 +78,12 @@ struct config_monitoring {
     struct value_address listen; /* port 0: there is none */
 };
 
+/* A secret that the servers of the cluster have too. */
+struct config_secret {
+    const char *file; /* NULL: there is none */
+    const char *text; /* NULL: none, or its file is invalid */
+};
+
 /* Being a member of a cluster: `node` in node.yaml, `cluster` in bridge.yaml. */
 struct config_cluster {
     const struct yaml_node *yaml;
@@ -94,6 +100,8 @@ struct config_cluster {
     const char *namespace;
     const char *const *origins; /* web pages that may connect */
     size_t origin_count;
+    struct config_secret token;
+    struct config_secret gossip_secret;
     struct config_tls tls;
 };
 
@@ -128,13 +136,16 @@ MUST_CHECK void *config_take(struct yaml_doc *doc, size_t size, struct yaml_erro
 /* The folder that `path` is in, absolute, for config_resolve_file. Lives as long as the document. */
 const char *config_folder(struct yaml_doc *doc, const char *path);
 
-/* Cross checks, and the files of `tls`. Sets `advertise` when the file does not. */
+/* Cross checks, the files of `tls`, and the secrets. Sets `advertise` when the file does not. */
 void config_cluster_check(
     struct config_cluster *cluster, const char *folder, struct yaml_errors *errors);
 
 /* The address is numeric; one that other machines can reach gets a warning. */
 /* Also reads the token; it lives as long as the document. */
 void config_admin_check(struct config_admin *admin, const char *folder, struct yaml_errors *errors);
+
+/* The one line of text in a file, without white space around it. Blocks. false: the file is unreadable, or has no such line. */
+MUST_CHECK bool config_secret_read(const char *path, char text[CONFIG_TOKEN_SIZE_MAX + 1]);
 
 /* The token in a file, without white space around it. Blocks. false: the file is unreadable, or has no valid token. */
 MUST_CHECK bool config_token_read(const char *path, char token[CONFIG_TOKEN_SIZE_MAX + 1]);

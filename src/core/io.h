@@ -51,6 +51,9 @@ conn_equal(struct conn_id a, struct conn_id b)
 #define CLOSE_POLICY      1008
 #define CLOSE_AGAIN       1013
 
+/* The reason of EVENT_CLOSED after a close frame of the far side that has none. */
+#define CLOSE_WITHOUT_REASON "closed by the other end"
+
 /* What speaks on a connection. */
 enum port_kind {
     PORT_CLUSTER = 0, /* MPREG: WebSocket messages, each a JSON document */
@@ -116,7 +119,9 @@ struct event {
     struct link_identity
         identity;   /* EVENT_REFUSED: at most the name that the far bridge has claimed, unproven */
     bool discarded; /* EVENT_MESSAGE without bytes: the message was above action.receive_max */
-    bool for_good;  /* EVENT_STOP: no restart follows */
+    bool
+        lacks_token; /* EVENT_ACCEPTED on PORT_CLUSTER: the cluster has a token, and this connection has not shown it */
+    bool for_good;      /* EVENT_STOP: no restart follows */
     bool can_hand_over; /* EVENT_STOP */
     bool success;       /* EVENT_RESULT */
     bool stalled;       /* EVENT_REFUSED on PORT_LINK: TCP connected, but the handshake hung */

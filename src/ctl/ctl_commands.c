@@ -254,6 +254,8 @@ static const struct command_option reload_options[] = {
     }
 #define CLIENT_OPTIONS(timeout_help)                                                               \
     { 't', "timeout", "TIME", COMMAND_TEXT, NULL, (timeout_help) },                                \
+        { 0, "cluster-token-file", "FILE", COMMAND_FILE, NULL,                                     \
+            "the servers' rpc_auth_token (without --url: that of --config)" },                     \
         { 0, "ca", "FILE", COMMAND_FILE, NULL, "with wss://: certificate authorities to trust" },  \
         { 0, "cert", "FILE", COMMAND_FILE, NULL,                                                   \
             "with wss://: client certificate, if the node requires one" },                         \
@@ -416,6 +418,10 @@ static const struct command_option init_options[] = {
         "address to listen on (127.0.0.1 for the cluster, all addresses for links)" },
     { 0, "seed", "URL", COMMAND_TEXT, NULL,
         "an MPREG server or node of the local cluster; repeatable (port 9101 of this host)" },
+    { 0, "cluster-token-file", "FILE", COMMAND_FILE, NULL,
+        "a file with the servers' rpc_auth_token" },
+    { 0, "gossip-secret-file", "FILE", COMMAND_FILE, NULL,
+        "a file with the servers' fabric_gossip_hmac_secret" },
     { 0, "cluster-port", "PORT", COMMAND_TEXT, NULL,
         "where the members of the cluster connect (9100)" },
     { 0, "link-port", "PORT", COMMAND_TEXT, NULL, "where partners connect (9443)" },

@@ -34,8 +34,9 @@ ERRORS = {
     "timeout": {"0.1": (1004, None), "0.3": (1006, "Operation timed out")},
     "unknown role": {"0.1": (1004, None), "0.3": (1008, "Invalid argument")},
     "other cluster": {"0.1": (1003, None), "0.3": (1004, "Namespace or routing policy denied the request")},
+    "drained": {"0.3": (1007, "Service temporarily unavailable")},
 }
-RETRYABLE_CODES = (1005, 1006)
+RETRYABLE_CODES = (1005, 1006, 1007)
 
 
 def built_in(name, version=VERSION):

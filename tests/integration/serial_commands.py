@@ -31,6 +31,7 @@ def describe(identity: Json) -> tuple[Json, Json]:
 class Commands:
     def __init__(self, server: Server) -> None:
         self.server = server
+        self.policy: Json = {"enabled": False, "default_allow": True, "rules": []}
         self.resources: dict[str, list[str]] = {dialects.built_in(name, server.version): [] for name in dialects.NEW_NAMES}
         if server.version != "0.1":
             self.resources |= {name: [resource] for name, resource in dialects.PLANE_COMMANDS.items()}
@@ -40,6 +41,7 @@ class Commands:
                    "catalog_query": self.query_catalog, "rpc_list": self.list_functions, "rpc_describe": self.describe_all,
                    "rpc_describe_local": self.describe_own, "cluster_map": self.cluster_map, "cluster_map_v2": self.local_map,
                    "namespace_status": lambda query: {"namespace": query["namespace"], "allowed": True, "reason": "policy_disabled"},
+                   "namespace_policy_export": lambda _: self.policy, "namespace_policy_apply": self.apply_policy,
                    "resolver_cache_stats": lambda _: {"enabled": False}}
         self.queries = {dialects.built_in(name, server.version): query for name, query in queries.items()}
         # For tests, and in no catalog.
@@ -60,6 +62,20 @@ class Commands:
         if name not in self.queries:
             raise ValueError(f"the stand-in only advertises {name}")
         return self.queries[name](args[0] if args else kwargs)
+
+    def apply_policy(self, request: Json) -> Json:
+        self.policy = {**self.policy, **request}
+        return {"applied": True}
+
+    def may_publish(self, topic: str) -> bool:
+        """From 0.3 on, the rule with the longest namespace judges each publication as one of this cluster."""
+        rules = [rule for rule in self.policy["rules"] if f"{topic}.".startswith(rule["namespace"] + ".")]
+        rule = max(rules, key=lambda each: len(each["namespace"]), default=None)
+        if self.server.version == "0.1" or not self.policy["enabled"]:
+            return True
+        if rule is None:
+            return bool(self.policy["default_allow"])
+        return not rule.get("visibility_tenants") and all(self.server.cluster_id in (rule.get(key) or [self.server.cluster_id]) for key in ("owners", "visibility"))
 
     def cluster_map(self, _: Json) -> Json:
         server = self.server

@@ -4,7 +4,7 @@
 It finishes each call before it reads on, caches routes and "not found", takes the provider with the fewest clients, sends
 its whole catalog in one message, and calls only on connections that it opened (docs/internals/cluster-protocol.md).
 As version 0.3 it puts bare names into a namespace, matches them by their last part, and closes a member's connection at an
-exception that it does not expect. HabitsTest in test_servers_bridged.py holds it and the real server to the same behaviour.
+exception that it does not expect. It can be drained, and have a namespace policy. HabitsTest in test_servers_bridged.py holds it and the real server to the same behaviour.
 serial_commands.py, serial_topics.py and serial_services.py have its built-in commands, topics and services.
 """
 import contextlib
@@ -87,6 +87,7 @@ class Server:
         self.outboxes = {}     # URL -> queue of publications and announcements
         self.held = []         # the names of functions in snapshots that wait for `released`
         self.released = threading.Event()
+        self.is_drained = False
         self.topics = serial_topics.Topics(self)
         self.services = serial_services.Services(self)
         self.commands = serial_commands.Commands(self)
@@ -95,6 +96,8 @@ class Server:
         ws.Listener(self.config["port"], self.accept, self.host)
         if self.config.get("says_goodbye"):
             signal.signal(signal.SIGTERM, lambda *_: spawn(self.leave))
+        for number in (signal.SIGUSR1, signal.SIGUSR2):
+            signal.signal(number, lambda number, _: setattr(self, "is_drained", number == signal.SIGUSR1))
         due = 0
         refresh_due = time.monotonic() + REFRESH_SECONDS
         while True:
@@ -283,6 +286,8 @@ class Server:
         role = message.get("role")
         if role == "server":
             self.hear_peer(connection, message, dialed)
+        elif self.is_drained and role not in (None, "fabric-gossip"):
+            self.answer(None if dialed else connection, {"u": message.get("u", "drain")}, refusal=Refusal("drained", "node_draining"))
         elif role == "fabric-gossip" and dialed and self.config["holds_snapshots"]:
             self.hear_gossip_late(message)
         elif role == "fabric-gossip":

@@ -120,7 +120,7 @@ class Topics:
 
     def deliver(self, message: dict[str, Any], headers: dict[str, Any], sender: str | None = None) -> None:
         for subscription_id, (client, entry) in [*self.local.items()]:
-            if covers(entry, message["topic"]):
+            if covers(entry, message["topic"]) and self.server.commands.may_publish(message["topic"]):
                 try:
                     client.send({"role": "pubsub-notification", "message": message, "subscription_id": subscription_id,
                                  "u": f"notification_{message['message_id']}_{subscription_id}"})

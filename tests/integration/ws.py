@@ -168,8 +168,8 @@ def accept_key(key):
     return base64.b64encode(hashlib.sha1((key + GUID).encode()).digest()).decode()
 
 
-def connect(url, tls=None, seconds=WAIT_SECONDS):
-    """Dial ws://HOST:PORT or, with an SSLContext, wss://HOST:PORT."""
+def connect(url, tls=None, seconds=WAIT_SECONDS, headers=""):
+    """Dial ws://HOST:PORT or, with an SSLContext, wss://HOST:PORT. headers: further lines of the request."""
     address = url.split("//")[1]
     host, port = address.rsplit(":", 1)
     sock = socket.create_connection((host, int(port)), timeout=seconds)
@@ -179,7 +179,7 @@ def connect(url, tls=None, seconds=WAIT_SECONDS):
     sock.settimeout(seconds)
     key = base64.b64encode(os.urandom(16)).decode()
     sock.sendall((f"GET / HTTP/1.1\r\nHost: {address}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-                  f"Sec-WebSocket-Key: {key}\r\nSec-WebSocket-Version: 13\r\n\r\n").encode())
+                  f"Sec-WebSocket-Key: {key}\r\nSec-WebSocket-Version: 13\r\n{headers}\r\n").encode())
     head, rest = read_head(sock)
     if " 101 " not in head.split("\r\n")[0] or accept_key(key) not in head:
         raise Closed(1006, head.split("\r\n")[0])

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """real_server.py CONFIG - an unchanged server of the reference, in the place of tests/integration/serial_server.py.
 
-CONFIG has three keys that the stand-in lacks. `settings` adds to the server's or replaces them. `trusts` names a cluster for MPREG's own
+CONFIG has four keys that the stand-in lacks. `profile` is a file of MPREG's with all settings but port and cluster_id.
+`settings` adds to the server's or replaces them. `trusts` names a cluster for MPREG's own
 federation, and `allows` lists the functions that may cross there.
 """
 import asyncio
@@ -12,6 +13,7 @@ import os
 import pathlib
 import signal
 import sys
+import tomllib
 from concurrent.futures import ThreadPoolExecutor
 
 from mpreg.core.message_queue_manager import create_standard_queue_manager
@@ -45,7 +47,12 @@ if config.get("trusts"):
         security_policy=FederationSecurityPolicy(allowed_functions_cross_federation=frozenset(config.get("allows", ()))))
 if dialects.VERSION != "0.1":
     settings.update(default_rpc_namespace=config.get("namespace", dialects.NAMESPACE), enable_default_queue=True, enable_default_cache=True)
-server = MPREGServer(MPREGSettings(**{**settings, **config.get("settings", {})}))
+if config.get("profile"):
+    os.chdir(pathlib.Path(sys.argv[1]).parent)  # for its audit file
+    profile = tomllib.loads(pathlib.Path(config["profile"]).read_text(encoding="utf-8"))["mpreg"]
+    server = MPREGServer(MPREGSettings.from_dict({**profile, "port": config["port"], "cluster_id": config["cluster_id"], **config["settings"]}))
+else:
+    server = MPREGServer(MPREGSettings(**{**settings, **config.get("settings", {})}))
 
 
 async def offer_queue():

@@ -5,6 +5,8 @@
 #include <stdio.h>
 
 #include "base/ascii.h"
+#include "base/secret.h"
+#include "host/ws/http_head.h"
 
 static void
 add_token(struct admin_access *access, const char *name, const char *text, enum config_role role)
@@ -28,31 +30,13 @@ admin_access_set(struct admin_access *access, const struct config_admin *config)
     }
 }
 
-/* In a time that depends on the lengths only. Nothing matches an empty secret. */
-static bool
-same_secret(struct span given, struct span secret)
-{
-    uint8_t differs = given.size != secret.size || secret.size == 0;
-    for (size_t i = 0; i < given.size && secret.size > 0; i++) {
-        differs |= given.data[i] ^ secret.data[i % secret.size];
-    }
-    return differs == 0;
-}
-
 const struct admin_token *
 admin_access_find_token(const struct admin_access *access, struct span given)
 {
-    const struct span scheme = SPAN("Bearer ");
     const struct admin_token *found = NULL;
-    if (!ascii_starts_with_any_case(given, scheme)) {
-        return NULL;
-    }
-    given = span_after(given, scheme.size);
-    while (given.size > 0 && given.data[0] == ' ') {
-        given = span_after(given, 1);
-    }
+    given = http_bearer_token(given);
     for (size_t i = 0; i < access->token_count; i++) {
-        if (same_secret(given, span_from_text(access->tokens[i].text))) {
+        if (secret_matches(given, span_from_text(access->tokens[i].text))) {
             found = &access->tokens[i];
         }
     }

@@ -56,6 +56,10 @@ describe_check(const struct member_node *node, struct span own_url, enum finding
         reason_add(
             cause, "is connected, but does not answer the bridge at %.*s", SPAN_ARGS(own_url));
         return true;
+    case MEMBER_CHECK_OTHER_SECRET:
+        *kind = FINDING_GOSSIP_SECRET_DIFFERS;
+        reason_add(cause, "%s", gossip_signature_text(node->signature));
+        return true;
     case MEMBER_CHECK_CANNOT_DIAL:
         *kind = FINDING_SERVER_CANNOT_DIAL;
         reason_add(cause, "does not connect to %.*s, so it cannot call that bridge's imports",

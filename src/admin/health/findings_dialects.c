@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* findings_dialects.c - findings about the versions of the cluster's MPREG servers. */
+/* findings_dialects.c - findings about the versions and settings of the cluster's MPREG servers. */
 #include "admin/health/findings.h"
 #include "admin/views/admin_bridge.h"
+#include "admin/views/admin_topics.h"
+#include "core/member/topics/namespace_policy.h"
 
 /* The names that a finding lists. */
 constexpr uint32_t HIDDEN_NAMES_MAX = 10;
@@ -26,6 +28,42 @@ check_server(struct admin_bridge *admin, const struct member_node *node)
         findings_report(
             admin, &(struct finding){ FINDING_SERVER_CLOSES, node->url, .cause = cause.text });
     }
+    if (node->is_drained) {
+        reason_set(&cause, "Server %.*s is drained, so it gets no calls and no publications",
+            SPAN_ARGS(node->url));
+        findings_report(
+            admin, &(struct finding){ FINDING_SERVER_DRAINED, node->url, .cause = cause.text });
+    }
+}
+
+/* The finding ends when the server's policy allows the topic, or when the topic has not come for a while. */
+static void
+check_denial(struct admin_bridge *admin, uint32_t link)
+{
+    const struct server_denial *denial = bridge_view_topics(admin->bridge, link).denial;
+    struct span rule;
+    if (denial == NULL || denial->at.ns == 0 ||
+        instant_between(denial->at, admin->alerts.findings.now.mono) > ADMIN_TOPICS_LOSS_NS ||
+        !namespace_policy_denies(bridge_member(admin->bridge), peer_text_span(&denial->server),
+            peer_text_span(&denial->topic), &rule)) {
+        return;
+    }
+    const struct span name = bridge_link_stats(admin->bridge, link).name;
+    struct reason cause;
+    reason_set(&cause,
+        "link %.*s: our import rule '%s' passes %s, but the namespace policy of the server %.*s "
+        "drops it",
+        SPAN_ARGS(name), reason_escape(peer_text_span(&denial->rule_id)).text,
+        reason_escape(peer_text_span(&denial->topic)).text,
+        SPAN_ARGS(peer_text_span(&denial->server)));
+    if (rule.size > 0) {
+        reason_add(&cause, " by its rule '%s'", reason_escape(rule).text);
+    } else {
+        reason_add(&cause, " by default");
+    }
+    findings_report(
+        admin, &(struct finding){ FINDING_SERVER_DENIES_TOPIC, name, .cause = cause.text,
+                   .link = name, .topic = peer_text_span(&denial->topic) });
 }
 
 /* Clients of 0.1 ask for `total`, which a cluster with a server of 0.3 has only as `app.total`. */
@@ -60,4 +98,7 @@ findings_check_dialects(struct admin_bridge *admin)
         check_server(admin, &node);
     }
     check_bare_imports(admin);
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        check_denial(admin, i);
+    }
 }

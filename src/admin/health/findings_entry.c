@@ -16,6 +16,8 @@ without_url(struct span error, struct span url)
     return rest;
 }
 
+#define TOKEN_REMEDY "if the servers have rpc_auth_token, set cluster.token_file to a file with it"
+
 /* Addresses. */
 
 void
@@ -43,16 +45,21 @@ findings_address_remedy(const struct member_node *node, const struct member_conf
     bool has_tls_address = false;
     bool has_plain_address = false;
     bool withholds_id = false;
+    bool turns_away = false;
     for (uint32_t i = 0; i < node->addresses->count; i++) {
         const struct address *address = &node->addresses->items[i];
         bool is_secure = node_url_is_secure(peer_text_span(&address->url));
         withholds_id |=
             admin_contains(peer_text_span(&address->error), dialect_label(BUILT_IN_CLUSTER_MAP_V2));
+        turns_away |= span_is(peer_text_span(&address->error), MEMBER_DIAL_TURNED_AWAY);
         has_tls_address |= is_secure;
         has_plain_address |= !is_secure && !address->is_shared;
     }
     if (node->known_status && !node->is_server) {
         return NULL;
+    }
+    if (turns_away) {
+        return TOKEN_REMEDY;
     }
     if (withholds_id) {
         return "raise discovery_rate_limit_requests_per_minute on the servers, or let this bridge "
@@ -100,7 +107,9 @@ static struct reason
 seed_remedy(const char *error, bool has_joined)
 {
     struct reason remedy = link_remedy_of_seed(error);
-    if (has_joined) {
+    if (strcmp(error, MEMBER_DIAL_TURNED_AWAY) == 0) {
+        reason_set(&remedy, TOKEN_REMEDY);
+    } else if (has_joined) {
         reason_set(&remedy, "start that server or node, or replace it in cluster.seeds: "
                             "docs/tasks/seeds.md#replace-a-seed");
     } else if (is_of_other_cluster(error)) {
@@ -126,6 +135,9 @@ findings_blame_foreign_seed(
             finding->remedy = FOREIGN_SEED_REMEDY;
             finding->party = PARTY_BRIDGE;
             return;
+        }
+        if (span_is(seed.reason, MEMBER_DIAL_TURNED_AWAY)) {
+            finding->remedy = TOKEN_REMEDY;
         }
     }
 }

@@ -11,6 +11,7 @@
 #define SLOW        "calls-are-slow"
 #define DIRECT_PATH "clusters-are-joined-directly"
 #define VERSIONS    "the-servers-have-another-version"
+#define SETTINGS    "the-servers-settings-keep-a-bridge-out"
 #define STRANGERS   "strangers-connect"
 #define CHECK_DISK                                                                                 \
     "check that the folder exists, its free space and its permissions; the bridge tries again by " \
@@ -37,6 +38,11 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("read the server's log; if it has no error, look at the proxies and firewalls between the two") },
     [FINDING_BARE_IMPORTS_HIDDEN] = { "bare-imports-hidden", "ports", FINDING_WARNING, VERSIONS, PARTY_CLUSTER, HARM_NONE,
         REMEDY("upgrade the remaining servers, or give these imports a prefix") },
+    [FINDING_SERVER_DRAINED] = { "server-drained", "ports", FINDING_WARNING, SETTINGS, PARTY_CLUSTER, HARM_NONE,
+        REMEDY("end the drain, or stop the server") },
+    [FINDING_SERVER_DENIES_TOPIC] = { "server-denies-topic", "topics", FINDING_TRAFFIC_FAILS, SETTINGS, PARTY_CLUSTER, HARM_TOPICS,
+        REMEDY("let the server's own cluster_id, without a tenant, publish there; or rename the topic in the import rule"),
+        ALERT("topics", "warning", 30) },
     [FINDING_MEMBER_DISCONNECTED] = { "member-disconnected", "ports", FINDING_BRIDGE_FAILS, CLUSTER, PARTY_CLUSTER, HARM_CLUSTER,
         REMEDY("let both addresses through the firewalls between the two hosts"),
         OUTAGE, ALERT("cluster", "critical", 30), .shown_after_s = 3 },
@@ -44,10 +50,13 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("look for a frozen process or a function that blocks, then for a firewall that drops packets"),
         OUTAGE, ALERT("cluster", "critical", 30), .shown_after_s = 3 },
     [FINDING_SERVER_CANNOT_DIAL] = { "server-cannot-dial", "ports", FINDING_BRIDGE_FAILS, CLUSTER, PARTY_CLUSTER, HARM_CLUSTER,
-        REMEDY("open that port for the server in the firewalls, or set cluster.advertise to an address that it can dial"),
+        REMEDY("open that port for the server in the firewalls, or set cluster.advertise to an address that it can dial; for wss://, set cluster.tls.require_client_cert: false, and SSL_CERT_FILE on the server"),
         OUTAGE, ALERT("cluster", "critical", 30) },
     [FINDING_OFFERS_NOT_LISTED] = { "offers-not-listed", "ports", FINDING_BRIDGE_FAILS, CLUSTER, PARTY_CLUSTER, HARM_CLUSTER,
         REMEDY("compare the clocks of both hosts, then check the member's namespace policy and function ids"),
+        OUTAGE, ALERT("cluster", "critical", 30) },
+    [FINDING_GOSSIP_SECRET_DIFFERS] = { "gossip-secret-differs", "ports", FINDING_BRIDGE_FAILS, SETTINGS, PARTY_CLUSTER, HARM_CLUSTER,
+        REMEDY("set cluster.gossip_secret_file to a file with the servers' fabric_gossip_hmac_secret; all members need the same secret, or none"),
         OUTAGE, ALERT("cluster", "critical", 30) },
     [FINDING_SERVER_NOT_DIALED] = { "server-not-dialed", "ports", FINDING_BRIDGE_FAILS, CLUSTER, PARTY_CLUSTER, HARM_CLUSTER,
         REMEDY("open the server's port for this bridge in the firewalls"),

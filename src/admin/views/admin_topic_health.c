@@ -267,6 +267,8 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
                              "changed, or its valid has ended"),
         [TOPIC_DISK_FAILED] =
             "check the free space, the speed and the health of the disk of state_dir",
+        [TOPIC_SERVER_DENIED] = ("allow the topic in that policy, or rename it in the import rule; "
+                                 "mpregctl doctor names both rules"),
         [TOPIC_UNCERTAIN] = ("unless either side has disabled the link, look for a bridge that was "
                              "killed or stalled, a server that was cut off, or a subscriber of a "
                              "kept topic that has left; stop bridges with TERM"),

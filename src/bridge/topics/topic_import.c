@@ -23,6 +23,7 @@
 #include "bridge/topics/transit/transit_demand.h"
 #include "bridge/topics/transit/transit_siblings.h"
 #include "core/json/json_skip.h"
+#include "core/member/topics/namespace_policy.h"
 
 /* Servers keep a message for an hour from its timestamp, so one that is further ahead becomes the present. */
 #define TIMESTAMP_AHEAD_MAX_NS (60 * SEC_NS)
@@ -179,6 +180,22 @@ set_origin(
                : result;
 }
 
+/* Whether the node's namespace policy would drop the publication. That is noted for a finding. */
+static bool
+is_denied_by_server(
+    struct bridge *bridge, const struct crossing *crossing, struct span node_id, struct span topic)
+{
+    struct carrier *carrier = crossing->session->link->topics.carrier;
+    const bool is_denied = namespace_policy_denies(bridge->member, node_id, topic, NULL);
+    if (is_denied && carrier != NULL) {
+        carrier->denial.at = bridge->now.mono;
+        peer_text_set_cut(&carrier->denial.server, node_id);
+        peer_text_set_cut(&carrier->denial.topic, topic);
+        peer_text_set_cut(&carrier->denial.rule_id, crossing->verdict.rule_id);
+    }
+    return is_denied;
+}
+
 /* `publish` has its topic in our cluster. If some receivers miss it, the result is that of the last of them. */
 static enum topic_result
 deliver(struct bridge *bridge, const struct crossing *crossing, const struct link_publish *publish,
@@ -215,6 +232,10 @@ deliver(struct bridge *bridge, const struct crossing *crossing, const struct lin
                  : result;
     uint32_t count = result == TOPIC_PASSED ? receivers->count : 0;
     for (uint32_t i = 0; i < count; i++) {
+        if (is_denied_by_server(bridge, crossing, receivers->nodes[i], publish->topic)) {
+            result = TOPIC_SERVER_DENIED;
+            continue;
+        }
         enum member_call_result sent =
             send_to_node(bridge, session, receivers->nodes[i], &publication);
         result = sent == MEMBER_CALL_OK ? result : results[sent];
@@ -550,8 +571,8 @@ admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_pub
     const struct topic_rule *rule =
         &carrier->session->link->topics.sides[POLICY_IMPORT].rules[crossing.verdict.rule];
     uint64_t tenths = match == NULL && rule->is_awaited ? 9 : 5;
-    if (publish->age_ms < rule->keep.for_ns / MS_NS / 10 * tenths &&
-        silent_subscribers_hold(bridge, topic, match)) {
+    const bool may_wait = publish->age_ms < rule->keep.for_ns / MS_NS / 10 * tenths;
+    if (may_wait && silent_subscribers_hold(bridge, topic, match)) {
         return false;
     }
     struct former_readers *former = &carrier->session->link->topics.former_readers[POLICY_IMPORT];
@@ -561,8 +582,9 @@ admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_pub
     }
     bool can_reach = match == NULL;
     for (; match != NULL && !can_reach; match = match->next_match) {
-        const struct item *item = match->owner;
-        can_reach = feeds_can_reach(bridge->member, item->is.key.node_id);
+        const struct span node_id = ((const struct item *)match->owner)->is.key.node_id;
+        can_reach = feeds_can_reach(bridge->member, node_id) &&
+                    !(may_wait && is_denied_by_server(bridge, &crossing, node_id, topic));
     }
     return can_reach && !awaits_rate(bridge, &carrier->receiver.queue, &crossing, publish);
 }

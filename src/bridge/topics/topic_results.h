@@ -21,9 +21,10 @@ enum topic_result {
     TOPIC_INVALID,
     TOPIC_LATE_REPLY, /* its request is unknown or too old, or has had too many replies */
     TOPIC_NO_MEMORY,
-    TOPIC_DISCARDED,   /* with its backlog */
-    TOPIC_DISK_FAILED, /* it could not be saved, or not be read again */
-    TOPIC_UNCERTAIN,   /* it was never confirmed, and sending it again could double it */
+    TOPIC_DISCARDED,     /* with its backlog */
+    TOPIC_DISK_FAILED,   /* it could not be saved, or not be read again */
+    TOPIC_SERVER_DENIED, /* by the namespace policy of a subscriber's server */
+    TOPIC_UNCERTAIN,     /* it was never confirmed, and sending it again could double it */
 };
 #define TOPIC_FIRST_LOSS   TOPIC_LINK_DOWN
 #define TOPIC_RESULT_COUNT (TOPIC_UNCERTAIN + 1)

@@ -227,6 +227,7 @@ struct carrier {
     struct session *session;       /* that carries; NULL: this bridge does not */
     struct checkpoint *checkpoint; /* that of its links; valid while it has any */
     struct stream_receiver receiver;
+    struct server_denial denial;
     /* For the election of origins: */
     uint64_t id;                 /* link_origin_id() of the federation */
     struct origin_offer *offers; /* during a review; sorted by id */

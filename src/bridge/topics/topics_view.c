@@ -15,6 +15,7 @@ bridge_view_topics(const struct bridge *bridge, uint32_t link)
     struct topics_view view = {
         .needs_carrier = topics->carrier != NULL,
         .gaps = topics->streams.gaps,
+        .denial = topics->carrier == NULL ? NULL : &topics->carrier->denial,
         .gap_count = topics->streams.gap_count,
         .abandoned = topics->streams.abandoned,
         .standby_count = topics->standby.count,

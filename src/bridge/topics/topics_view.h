@@ -11,6 +11,7 @@
 #include "bridge/protocol/link_codec.h"
 #include "bridge/topics/topic_results.h"
 #include "core/limits.h"
+#include "core/member/peers/peer.h"
 #include "policy/policy.h"
 
 struct bridge;
@@ -71,6 +72,14 @@ struct stream_tally {
 
 /* ---- Links ---- */
 
+/* The last imported publication that a server's namespace policy has dropped, or holds up. */
+struct server_denial {
+    struct instant at; /* .ns 0: there was none */
+    struct peer_text server;
+    struct peer_text topic;   /* in our cluster */
+    struct peer_text rule_id; /* of the import rule; empty for a reply */
+};
+
 struct topics_view {
     struct topic_side_view {
         uint32_t rule_count;
@@ -81,7 +90,8 @@ struct topics_view {
     bool needs_carrier;            /* the link imports topics */
     const struct stream_gap *gaps; /* the newest first */
     uint32_t gap_count;
-    uint64_t abandoned;     /* publications that were lost or uncertain at the exit */
+    const struct server_denial *denial; /* NULL: the link imports no topics */
+    uint64_t abandoned;                 /* publications that were lost or uncertain at the exit */
     uint32_t standby_count; /* publications that wait for the partner to choose this link */
 };
 struct topics_view bridge_view_topics(const struct bridge *bridge, uint32_t link);

@@ -3,8 +3,10 @@
 #include "core/member/member.h"
 
 #include "core/member/member_state.h"
+#include "core/member/server/drain.h"
 #include "core/member/server/identified_dial.h"
 #include "core/member/topics/feeds.h"
+#include "core/member/topics/namespace_policy.h"
 
 /* What we compose: a batch of gossip, a STATUS, the envelope of an answer. */
 #define MEMBER_COMPOSE_MAX (DIALED_MESSAGE_SIZE_MAX * 2)
@@ -180,9 +182,10 @@ statuses_due(struct member *member)
                             ? member->backlog_until
                             : instant_after(member->now->mono, MEMBER_STATUS_NS);
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
-        const struct peer *peer = member->peers[slot];
+        struct peer *peer = member->peers[slot];
         if (peer_is_up(peer) && (peer->dialed || member->status_changed)) {
             member_send_status(member, peer->conn);
+            namespace_policy_ask(member, peer);
         }
     }
     member->status_changed = false;
@@ -222,6 +225,7 @@ tick(struct member *member)
         statuses_due(member);
         member_stop_due(member);
         member_stale_dial_due(member);
+        drain_probe(member);
         member_watch_calls(member);
         member_dial_due(member);
         member_snapshot_due(member);
@@ -319,6 +323,7 @@ member_deadline(const struct member *member, struct now now)
     at = instant_earlier(at, instant_earlier(member->status_at, member->describe_at));
     at = instant_earlier(
         at, instant_earlier(member->stale_dial_at, member_call_watch_deadline(member)));
+    at = instant_earlier(at, drain_deadline(member));
     if (member->stopping) {
         at = instant_earlier(at, member_stop_deadline(member, now));
     }

@@ -36,6 +36,7 @@
 #include "core/member/topics/sending.h"
 #include "core/wire/delta.h"
 #include "core/wire/fabric.h"
+#include "core/wire/gossip_signature.h"
 #include "core/wire/rpc.h"
 #include "core/wire/spelling.h"
 
@@ -89,6 +90,17 @@
 #define MEMBER_ERROR_UNREPORTED                                                                    \
     "{\"error\":\"the function has probably raised an exception: its server ended the call "       \
     "without an answer; see that server's log\",\"error_type\":\"UnreportedException\"}"
+
+/* The body of MEMBER_FAILED for a call that a drained server has refused. */
+#define MEMBER_ERROR_DRAINED                                                                       \
+    "{\"error\":\"the server is drained; the call did not run\","                                  \
+    "\"error_type\":\"ServerDrained\",\"details\":{\"executed\":false}}"
+
+/* The error of a dial that has opened, and that the far side has closed in order before any answer. */
+#define MEMBER_DIAL_TURNED_AWAY                                                                    \
+    "the server closed the connection without an answer, as it does for a missing or wrong token"
+
+constexpr size_t MEMBER_SECRET_SIZE_MAX = 512;
 
 /* The body of the answer to a call that admission.h refuses. */
 #define MEMBER_TEXT_OVERLOADED                                                                     \
@@ -224,6 +236,9 @@ void member_free(struct member *member);
 
 /* Other nodes to dial; connections that are up stay. The texts live as long as the member, or until the next call. */
 void member_change_seeds(struct member *member, const struct text_list *seeds);
+
+/* Sign gossip with this secret, and refuse any other gossip; empty: do neither. Call it between steps. The text is copied. */
+void member_set_gossip_secret(struct member *member, struct span secret);
 
 /* Events of PORT_CLUSTER, TICK, START. */
 void member_step(struct member *member, const struct event *event);
@@ -363,7 +378,7 @@ int64_t member_hop_budget(const struct member *member, const struct fabric_heade
 /* A text that nobody has used before: 32 hex digits. */
 struct span member_unique(struct member *member, struct arena *arena);
 
-/* Whether a call to this node could be sent now. */
+/* Whether a call to this node could be sent now. A drained server takes none. */
 bool member_connected(const struct member *member, struct span node_id);
 
 /* How a call gets to a node (cluster-protocol.md 6.1). */
@@ -392,7 +407,7 @@ struct span member_source_cluster(
 
 /*
  * Whether a call that cannot be sent to this node now may be sent soon: it is dialed, or will be at once, and no dial
- * was in vain since it was up or became known. Look again upon `reached` and `dial_failed`.
+ * was in vain since it was up or became known; or it is drained. Look again upon `reached` and `dial_failed`.
  */
 bool member_connecting(const struct member *member, struct span node_id);
 
@@ -527,7 +542,9 @@ struct member_node {
     bool is_dialect_unknown;
     /* A server whose process stays, while our connections to it end again and again. */
     bool keeps_closing;
-    enum member_check_result check; /* on a bridge */
+    bool is_drained;
+    enum gossip_signature signature; /* of its last gossip */
+    enum member_check_result check;  /* on a bridge */
     const struct addresses *addresses;
     struct span dial_error; /* of our last dial, if that has failed */
     struct span feed_error; /* feeds_dial_error() */

@@ -9,6 +9,7 @@
  */
 #include "core/json/json_write.h"
 #include "core/member/member_state.h"
+#include "core/member/server/drain.h"
 #include "core/member/topics/feeds.h"
 #include "core/wire/quick.h"
 
@@ -215,7 +216,12 @@ note_answer(struct member *member, struct peer *peer, const struct envelope *env
     struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
     struct message_fault fault;
     struct answer answer;
-    if (answer_decode(envelope, &scratch, &answer, &fault) == MESSAGE_OK && answer.failed) {
+    if (answer_decode(envelope, &scratch, &answer, &fault) != MESSAGE_OK || !answer.failed) {
+        return;
+    }
+    if (peer_is_up(peer) && drain_is_refusal(&answer)) {
+        drain_note_refusal(member, peer_text_span(&peer->url));
+    } else {
         LOG_WARN(member->log, "peer.rejected_us", LOG_SPAN("peer", peer_text_span(&peer->address)),
             LOG_U64("code", (uint64_t)answer.error_code), LOG_SPAN("message", answer.error_reason));
         member_note_refusal(member, peer, answer.error_reason);
@@ -443,12 +449,33 @@ receive_call(struct member *member, struct peer *peer, struct span message)
     return true;
 }
 
+/* A server sends nothing but plain answers on the connections of pools and feeds. */
+static void
+receive_beside_peers(struct member *member, const struct event *event)
+{
+    struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
+    struct message_fault fault;
+    struct envelope envelope;
+    struct answer answer;
+    if (envelope_scan(event->bytes, &scratch, &envelope, &fault) != MESSAGE_OK ||
+        envelope.kind != ENVELOPE_RESPONSE ||
+        answer_decode(&envelope, &scratch, &answer, &fault) != MESSAGE_OK) {
+        return;
+    }
+    feeds_receive(member, event->conn, &answer);
+    struct waiting_call *call =
+        drain_is_refusal(&answer) ? server_pool_refused(member, event->conn) : NULL;
+    if (call != NULL) {
+        member_call_refused(member, call);
+    }
+}
+
 bool
 member_receive(struct member *member, const struct event *event)
 {
     struct peer *peer = member_peer(member, event->conn);
     if (peer == NULL) {
-        feeds_receive(member, event);
+        receive_beside_peers(member, event);
         return false;
     }
     if (peer->state == PEER_CLOSING) {

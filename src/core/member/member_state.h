@@ -144,6 +144,9 @@ struct member {
     bool is_listed;
     bool has_bridge_list;
     bool is_url_contested;
+    struct instant drains_due; /* drain.h; .ns 0: no server is drained */
+    uint8_t gossip_secret[MEMBER_SECRET_SIZE_MAX];
+    size_t gossip_secret_size;
     struct member_stats stats;
 };
 
@@ -392,6 +395,8 @@ enum member_call_result member_transmit_response(
 void member_calls_due(struct member *member);
 void member_calls_lost(struct member *member, struct conn_id conn);
 void member_call_lost(struct member *member, struct waiting_call *call);
+/* A drained server has refused the call. */
+void member_call_refused(struct member *member, struct waiting_call *call);
 /* The pooled connection of a call has closed, and that of its peer has not. */
 void member_pooled_call_lost(struct member *member, struct waiting_call *call);
 void member_end_congestion(struct member *member, struct peer *peer);
@@ -463,6 +468,8 @@ void member_check_note_descriptor(
 void member_check_round(struct member *member, struct roster_node *node, bool sends);
 /* The member has answered a check's echo, on the connection `peer`. */
 void member_check_note_echo(struct member *member, const struct peer *peer);
+/* The member is drained. Its refusal shows that it runs, as an answer would. */
+void member_check_note_refusal(struct roster_node *node);
 /* true: the response answers another request of a check. */
 bool member_check_receive(
     struct member *member, const struct peer *peer, const struct fabric_response *response);

@@ -13,6 +13,7 @@
 #include <libwebsockets.h>
 
 #include "base/list.h"
+#include "config/config_common.h"
 #include "core/wire/envelope.h"
 #include "ctl/call/client_names.h"
 #include "host/tls/tls_cause.h"
@@ -38,6 +39,7 @@ struct client {
     bool silent;          /* since the last keepalive */
     enum dialect dialect; /* of the next keepalive */
     struct reason keepalive_text;
+    bool has_heard;
     bool closed;  /* or it is too late to wait for that */
     bool refused; /* by this address; `reason` says why */
     struct mem mem;
@@ -228,6 +230,7 @@ static int
 on_piece(struct client *client, struct span piece)
 {
     client->silent = false;
+    client->has_heard = true;
     buf_add(&client->message, piece);
     if (client->message.overflowed) {
         reason_set(
@@ -257,6 +260,9 @@ on_closed(struct client *client, unsigned int code, struct span close)
     struct reason_escaped text = reason_escape(close);
     reason_set(client->reason, "the node closed the connection (%u%s%s)", code,
         text.text[0] == '\0' ? "" : ": ", text.text);
+    if (code == WS_CODE_NORMAL && close.size == 0 && !client->has_heard) {
+        reason_set(client->reason, MEMBER_DIAL_TURNED_AWAY);
+    }
     finish(client, CLIENT_CLOSED);
 }
 
@@ -292,6 +298,19 @@ on_refused(struct client *client, struct span why)
         vague ? "connection refused, or closed before it was a WebSocket" : text.text);
 }
 
+/* *at is the end of the request's headers so far, with `room` bytes behind it. Non-zero: it does not fit. */
+static int
+add_token(struct lws *wsi, const char *token, unsigned char **at, size_t room)
+{
+    char value[sizeof("Bearer ") + CONFIG_TOKEN_SIZE_MAX];
+    if (token == NULL) {
+        return 0;
+    }
+    const int size = snprintf(value, sizeof(value), "Bearer %s", token);
+    return lws_add_http_header_by_token(
+        wsi, WSI_TOKEN_HTTP_AUTHORIZATION, (const unsigned char *)value, size, at, *at + room);
+}
+
 /* Non-zero closes the connection. */
 static int
 on_event(struct lws *wsi, enum lws_callback_reasons event, void *user, void *input, size_t size)
@@ -307,6 +326,8 @@ on_event(struct lws *wsi, enum lws_callback_reasons event, void *user, void *inp
                 tls_peer_fault(user));
         }
         return size == 0;
+    case LWS_CALLBACK_CLIENT_APPEND_HANDSHAKE_HEADER:
+        return add_token(wsi, client->question->token, input, size);
     case LWS_CALLBACK_CLIENT_FILTER_PRE_ESTABLISH:
         return client->tls == NULL || tls_peer_accept_server(lws_get_ssl(wsi),
                                           client->question->url->address.host, client->reason)

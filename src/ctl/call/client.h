@@ -27,6 +27,7 @@ struct envelope;
 struct client_question {
     const struct value_url *url;
     const struct ws_tls *tls; /* for wss:// */
+    const char *token;        /* of the cluster; NULL: none */
     struct span message;
     struct span u;               /* of the message */
     uint64_t timeout_ns;         /* for all of it */

@@ -152,12 +152,17 @@ ctl_ask_any(struct ctl_ask *ask, struct client_question question, struct buf *an
     struct reason failures = { .text = "" };
     question.url = &ask->url;
     question.tls = &ask->tls;
+    question.token = ask->token[0] == '\0' ? NULL : ask->token;
     question.is_distrusted = &ask->is_distrusted;
     for (size_t i = 0;; i++) {
         const uint64_t share_ns = question.timeout_ns / (ask->spare_count - i + 1);
         question.connect_timeout_ns =
             i == ask->spare_count ? 0 : min_u64(share_ns, CONNECT_TIMEOUT_NS);
         enum client_result result = client_ask(&question, answer, &ask->reason);
+        ask->is_turned_away = strcmp(ask->reason.text, MEMBER_DIAL_TURNED_AWAY) == 0;
+        if (ask->is_turned_away) {
+            reason_add(&ask->reason, "; see --cluster-token-file");
+        }
         if (result != CLIENT_NOT_CONNECTED) {
             return result;
         }
@@ -273,15 +278,25 @@ ctl_ask_take_option(struct ctl_ask *ask, const struct options *line)
         ask->tls.cert_file = line->value;
     } else if (options_is(line, "key")) {
         ask->tls.key_file = line->value;
+    } else if (options_is(line, "cluster-token-file")) {
+        return config_secret_read(line->value, ask->token)
+                   ? APP_OK
+                   : options_fault(line, "cannot read a token of one line from %s",
+                         value_quote(line->value).text);
     } else {
         return APP_USAGE;
     }
     return APP_OK;
 }
 
-static void
-complete_tls(struct ws_tls *tls, const struct config_tls *configured)
+void
+ctl_ask_take_credentials(struct ctl_ask *ask, const struct config_cluster *cluster)
 {
+    struct ws_tls *tls = &ask->tls;
+    const struct config_tls *configured = &cluster->tls;
+    if (ask->token[0] == '\0' && cluster->token.text != NULL) {
+        (void)snprintf(ask->token, sizeof(ask->token), "%s", cluster->token.text);
+    }
     tls->ca_file = tls->ca_file != NULL ? tls->ca_file : configured->ca_file;
     if (tls->cert_file == NULL && tls->key_file == NULL) {
         tls->cert_file = configured->cert_file;
@@ -289,7 +304,7 @@ complete_tls(struct ws_tls *tls, const struct config_tls *configured)
     }
 }
 
-/* Without --url. The certificate of a configuration goes only to its own node or seeds. false: reported. */
+/* Without --url. The certificate and the token of a configuration go only to its own node or seeds. false: reported. */
 static bool
 find_node(struct ctl *ctl, struct ctl_ask *ask)
 {
@@ -302,7 +317,7 @@ find_node(struct ctl *ctl, struct ctl_ask *ask)
     if (config != NULL && ctl_local_is_node(config->doc)) {
         const struct config_cluster node = ctl_local_read_node(config->doc);
         ask->url_text = node.advertise.text;
-        complete_tls(&ask->tls, &node.tls);
+        ctl_ask_take_credentials(ask, &node);
         return ask->url_text != NULL ||
                ctl_refuse(ctl,
                    "%s has no valid address of the node; see mpreg-node --check, or --url",
@@ -316,7 +331,7 @@ find_node(struct ctl *ctl, struct ctl_ask *ask)
     ask->url_text = config->cluster.seeds[0].text;
     ask->spare_urls = config->cluster.seeds + 1;
     ask->spare_count = config->cluster.seed_count - 1;
-    complete_tls(&ask->tls, &config->cluster.tls);
+    ctl_ask_take_credentials(ask, &config->cluster);
     return true;
 }
 

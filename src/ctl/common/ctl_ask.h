@@ -9,6 +9,7 @@
 
 #include "base/arena.h"
 #include "base/reason.h"
+#include "config/config_common.h"
 #include "config/value/value.h"
 #include "core/json/json_scan.h"
 #include "core/json/json_write.h"
@@ -34,9 +35,10 @@ struct ctl_ask {
     struct value_url url;               /* the same, read */
     const struct value_url *spare_urls; /* dialed in turn while nobody answers */
     size_t spare_count;
-    struct ws_tls tls; /* for wss:// */
-    struct buf args;   /* an array */
-    struct buf kwargs; /* an object, or empty */
+    struct ws_tls tls;                     /* for wss:// */
+    char token[CONFIG_TOKEN_SIZE_MAX + 1]; /* of the cluster; "": none */
+    struct buf args;                       /* an array */
+    struct buf kwargs;                     /* an object, or empty */
     struct span resources[LIST_COUNT_MAX];
     uint32_t resource_count;
     uint64_t timeout_ns; /* for all of it */
@@ -47,7 +49,8 @@ struct ctl_ask {
     struct span value;
     struct ctl_ask_failure failure;
     struct reason reason;
-    bool is_distrusted; /* a node runs, but one end has refused the other in the TLS handshake */
+    bool is_distrusted;  /* a node runs, but one end has refused the other in the TLS handshake */
+    bool is_turned_away; /* see MEMBER_DIAL_TURNED_AWAY */
     /* Memory. */
     struct mem mem;
     struct arena arena;
@@ -68,6 +71,9 @@ enum ctl_ask_result {
 void ctl_ask_init(struct ctl_ask *ask);
 void ctl_ask_destroy(struct ctl_ask *ask);
 
+/* Use the certificates and the token of this configuration, where no option has named others. */
+void ctl_ask_take_credentials(struct ctl_ask *ask, const struct config_cluster *cluster);
+
 /* JSON goes as it is, anything else as a text. `args` writes into ask->args. */
 void ctl_ask_add_argument(struct ctl_ask *ask, struct json_writer *args, const char *text);
 
@@ -80,7 +86,7 @@ MUST_CHECK enum client_result ctl_ask_any(
 
 /* ---- For verbs that are clients of a node ---- */
 
-/* Takes --url, --timeout, --ca, --cert or --key. APP_OK, or the exit code. */
+/* Takes --url, --timeout, --ca, --cert, --key or --cluster-token-file. APP_OK, or the exit code. */
 int ctl_ask_take_option(struct ctl_ask *ask, const struct options *line);
 
 /* After the last option: sets ask->url and ask->tls. APP_OK, or the exit code. */

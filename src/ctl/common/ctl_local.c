@@ -268,8 +268,9 @@ ctl_local_list_files(const struct config_bridge *config, bool with_own_certifica
     }
     ADD_PATHS(list, config->peers_dir, config->tls.ca_file, config->tls.crl_file,
         config->cluster.tls.cert_file, config->cluster.tls.key_file, config->cluster.tls.ca_file,
-        config->admin.token_file, config->admin.tls.cert_file, config->admin.tls.key_file,
-        config->admin.tls.ca_file, config->alerts.webhook.ca_file);
+        config->cluster.token.file, config->cluster.gossip_secret.file, config->admin.token_file,
+        config->admin.tls.cert_file, config->admin.tls.key_file, config->admin.tls.ca_file,
+        config->alerts.webhook.ca_file);
     for (size_t i = 0; i < config->policy_set.file_count; i++) {
         const struct policy_yaml *policy = config->policy_set.files[i]->loaded;
         ADD_PATHS(list, yaml_doc_name(policy->doc));

@@ -109,6 +109,8 @@ void doctor_look_at_ports(struct doctor *doctor);
 
 /* The version of each server of the running bridge or node. */
 void doctor_look_at_dialects(struct doctor *doctor);
+/* The seed has closed our connection as for a missing token. */
+void doctor_report_turned_away(struct doctor *doctor, const char *seed);
 
 /* Ask a server of MPREG 0.3 for its namespace, and compare it with the configured one. */
 void doctor_check_namespace(struct doctor *doctor, const struct value_url *server);

@@ -116,9 +116,7 @@ doctor_prepare_ask(const struct doctor *doctor, struct ctl_ask *ask, const struc
     ask->function = function;
     ask->url = *node;
     ask->url_text = node->text;
-    ask->tls = (struct ws_tls){ .ca_file = cluster->tls.ca_file,
-        .cert_file = cluster->tls.cert_file,
-        .key_file = cluster->tls.key_file };
+    ctl_ask_take_credentials(ask, cluster);
 }
 
 const json_t *

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_doctor_dialects.c - the versions of the cluster's servers, their namespace, and what their upgrade would change. */
+/* ctl_doctor_dialects.c - the versions of the cluster's servers, their namespace and secrets, and what their upgrade would change. */
 #include "config/config_node.h"
 #include "ctl/doctor/ctl_doctor.h"
 
@@ -54,6 +54,33 @@ doctor_check_namespace(struct doctor *doctor, const struct value_url *server)
     ctl_ask_destroy(&ask);
 }
 
+void
+doctor_report_turned_away(struct doctor *doctor, const char *seed)
+{
+    struct reason help;
+    reason_set(&help, "if the servers have rpc_auth_token, set %s.token_file to a file with it",
+        doctor->node == NULL ? "cluster" : "node");
+    doctor_find(doctor, DOCTOR_FAULT, help.text, "the seed %s: " MEMBER_DIAL_TURNED_AWAY, seed);
+}
+
+static void
+check_settings_beside_node(struct doctor *doctor, const json_t *member, const char *url)
+{
+    for (enum gossip_signature i = GOSSIP_SIGNATURE_UNEXPECTED; i < GOSSIP_SIGNATURE_COUNT; i++) {
+        if (ctl_is(member, "gossip_signature", gossip_signature_name(i))) {
+            doctor_find(doctor, DOCTOR_FAULT,
+                "set node.gossip_secret_file to a file with the servers' "
+                "fabric_gossip_hmac_secret; "
+                "all members need the same secret, or none",
+                "the member %s %s", url, gossip_signature_text(i));
+        }
+    }
+    if (ctl_flag(member, "is_drained")) {
+        doctor_find(doctor, DOCTOR_WARNING, "end the drain, or stop the server",
+            "the server %s is drained, so it gets no calls", url);
+    }
+}
+
 static void
 check_server(struct doctor *doctor, const json_t *member)
 {
@@ -68,6 +95,9 @@ check_server(struct doctor *doctor, const json_t *member)
     if (doctor->node != NULL && ctl_flag(member, "keeps_closing")) {
         doctor_find(doctor, DOCTOR_WARNING, "the server's log says why",
             "the connection to the server %s keeps closing", url);
+    }
+    if (doctor->node != NULL && ctl_is(member, "state", "up")) {
+        check_settings_beside_node(doctor, member, url);
     }
     if (dialect[0] != '\0' && !is_unknown && ctl_is(member, "state", "up")) {
         doctor_find(doctor, DOCTOR_OK, NULL, "the server %s runs MPREG %s", url, dialect);

@@ -47,6 +47,10 @@ check_cluster(struct doctor *doctor)
             "the node is not ready: %s", json_is_string(reason) ? json_string_value(reason) : "");
     }
     CTL_EACH (seed, ctl_at(status, "cluster.missing_seeds")) {
+        if (ctl_is(seed, "reason", MEMBER_DIAL_TURNED_AWAY)) {
+            doctor_report_turned_away(doctor, ctl_text(seed, "url"));
+            continue;
+        }
         bool is_secure = span_starts_with(span_from_text(ctl_text(seed, "url")), SPAN("wss:"));
         doctor_find(doctor, DOCTOR_WARNING,
             is_secure ? "if that member runs, correct node.seeds, or the certificates of either end"

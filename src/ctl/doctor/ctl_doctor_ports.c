@@ -94,7 +94,9 @@ look_at_seed(struct doctor *doctor, const struct value_url *seed)
     json_t *map = result == CTL_ASK_VALUE ? admin_parse(ask.value) : NULL;
     const char *cluster_id = ctl_text(map, "cluster_id");
     bool answers = result == CTL_ASK_VALUE || result == CTL_ASK_FAILURE;
-    if (!answers) {
+    if (ask.is_turned_away) {
+        doctor_report_turned_away(doctor, seed->text);
+    } else if (!answers) {
         const char *after_url = ask.reason.text + strcspn(ask.reason.text, " ");
         struct reason cause;
         bool may_be_refused =

@@ -13,12 +13,15 @@
 
 #include "config/config_common.h"
 #include "config/config_link.h"
+#include "ctl/common/ctl_local.h"
 #include "ctl/ctl_commands.h"
 #include "ctl/init/ctl_init_input.h"
 
 #define ANSWER_SIZE CTL_INIT_LINE_SIZE
 
 struct asking {
+    struct ctl_path token_file;
+    struct ctl_path secret_file;
     struct ctl_init init;
     char own[ANSWER_SIZE];
     char far[ANSWER_SIZE];
@@ -265,7 +268,24 @@ parse_port(const struct options *line, uint16_t *port)
     return APP_OK;
 }
 
-/* Reads the options that may be repeated, and the ports. Returns APP_OK, or the exit code. */
+/* The configuration names the file itself, so that the bridge follows its changes. A link is not resolved, since it may be replaced. */
+static int
+take_secret(const struct options *line, struct ctl_path *room, const char **file)
+{
+    char text[CONFIG_TOKEN_SIZE_MAX + 1];
+    char folder[PATH_MAX];
+    const bool is_absolute = line->value[0] == '/';
+    if (!config_secret_read(line->value, text) ||
+        (!is_absolute && getcwd(folder, sizeof(folder)) == NULL)) {
+        return options_fault(line, "--%s: cannot read one line of 1 to 512 bytes from %s",
+            line->name, value_quote(line->value).text);
+    }
+    *room = is_absolute ? ctl_path("%s", line->value) : ctl_path("%s/%s", folder, line->value);
+    *file = room->text;
+    return APP_OK;
+}
+
+/* Reads the options that may be repeated, the secrets and the ports. Returns APP_OK, or the exit code. */
 static int
 parse_option(void *owner, const struct options *line)
 {
@@ -278,6 +298,12 @@ parse_option(void *owner, const struct options *line)
         enum value_result result = value_read_url(url->text, &parsed);
         return result == VALUE_OK ? add_item(line, &init->seeds, url->text)
                                   : ctl_value_fault(line, VALUE_URL, result, line->value);
+    }
+    if (options_is(line, "cluster-token-file")) {
+        return take_secret(line, &asking->token_file, &init->cluster_token_file);
+    }
+    if (options_is(line, "gossip-secret-file")) {
+        return take_secret(line, &asking->secret_file, &init->gossip_secret_file);
     }
     if (options_is(line, "connect")) {
         return add_item(line, &init->connect, line->value);

@@ -40,7 +40,9 @@ struct ctl_init {
     struct ctl_init_list
         connect; /* HOST:PORT of the partner's bridges; none: they connect to this one */
     struct ctl_init_ports ports;
-    const char *authority; /* file of the company's; NULL: an own one is made */
+    const char *cluster_token_file; /* absolute; or NULL */
+    const char *gossip_secret_file; /* likewise */
+    const char *authority;          /* file of the company's; NULL: an own one is made */
     const char *folder;
     const char *identity;  /* URI or DNS name in the certificate; NULL: the default URI */
     bool certificate_only; /* make only the certificate, and with `authority` its request */

@@ -19,6 +19,7 @@ static const char config_text[] =
     "  cluster_id: <cluster>\n"
     "  listen: 'ws://<address.>:<cluster-port.>'\n"
     "  seeds: [<seeds>]\n"
+    "<secrets>"
     "\n"
     "# Who this bridge is.\n"
     "tls: {cert_file: <bridge.>.pem, key_file: <bridge.>.key}\n"
@@ -221,6 +222,16 @@ add_seeds(const struct ctl_init *init, struct buf *out)
 }
 
 static void
+add_secret(const char *key, const char *file, struct buf *out)
+{
+    if (file != NULL) {
+        buf_add_text(out, ctl_path("  %s: ", key).text);
+        yaml_write_scalar(file, out);
+        buf_add_text(out, "\n");
+    }
+}
+
+static void
 add_filled(const struct ctl_init *init, const char *text, struct buf *out)
 {
     while (text[0] != '\0') {
@@ -241,6 +252,9 @@ add_filled(const struct ctl_init *init, const char *text, struct buf *out)
                     init, init->connect.count == 0 ? " --connect OUR-HOST:<link-port.>" : "", out);
             } else if (span_is(name, "seeds")) {
                 add_seeds(init, out);
+            } else if (span_is(name, "secrets")) {
+                add_secret("token_file", init->cluster_token_file, out);
+                add_secret("gossip_secret_file", init->gossip_secret_file, out);
             } else if (span_is(name, "connect")) {
                 add_list(&init->connect, out);
             } else {

@@ -24,6 +24,9 @@ is_about_secret(const struct yaml_error *error, const struct config_bridge *conf
     bool found =
         is_about_file(error, config->tls.yaml, "key_file", config->tls.key_file) ||
         is_about_file(error, config->cluster.tls.yaml, "key_file", config->cluster.tls.key_file) ||
+        is_about_file(error, config->cluster.yaml, "token_file", config->cluster.token.file) ||
+        is_about_file(error, config->cluster.yaml, "gossip_secret_file",
+            config->cluster.gossip_secret.file) ||
         is_about_file(error, admin->tls.yaml, "key_file", admin->tls.key_file) ||
         is_about_file(error, admin->yaml, "token_file", admin->token_file);
     for (size_t i = 0; !found && i < admin->token_count; i++) {

@@ -81,7 +81,7 @@ enum runtime_watch_set {
 };
 #define RUNTIME_WATCH_SET_COUNT   2u
 #define RUNTIME_WATCHES_MAX       2304u /* a policy and a peer file for each link, and some more */
-#define RUNTIME_TOKEN_WATCHES_MAX 33u
+#define RUNTIME_TOKEN_WATCHES_MAX 35u
 
 /*
  * Watch these files (NULL: none) and no others in this set; one that is watched already misses no change. `change` is called
@@ -102,6 +102,8 @@ struct runtime_cluster_port {
     struct http_origins origins;   /* ws_listen_config */
     const struct ws_tls *tls;      /* of the listener; NULL: plain */
     const struct ws_tls *dial_tls; /* for wss:// URLs; NULL: they cannot be dialed */
+    const char *
+        token; /* of the cluster, or "" for none; borrowed, and may change between events. NULL: never one */
 };
 MUST_CHECK bool runtime_open_cluster(
     struct runtime *runtime, const struct runtime_cluster_port *config, struct reason *reason);

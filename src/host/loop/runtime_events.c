@@ -38,6 +38,7 @@ ws_opened(void *owner, struct ws_conn *ws)
     struct event event = {
         .port = PORT_CLUSTER,
         .address = span_from_text(ws_conn_peer(ws)),
+        .lacks_token = runtime_lacks_token(runtime, ws),
     };
     ws_conn_set_user(ws, conn);
     if (conn == NULL) {
@@ -159,9 +160,11 @@ runtime_open_cluster(
         .port = config->port,
         .tls = config->tls,
         .origins = config->origins,
+        .token = config->token,
         .events = events,
     };
-    struct ws_dialer_config dialer = { .events = events };
+    struct ws_dialer_config dialer = { .token = config->token, .events = events };
+    runtime->cluster_token = config->token;
     struct ws_listener *listener =
         config->address == NULL ? NULL : ws_listen(runtime->ws, &listen, reason);
     if (listener == NULL && config->address != NULL) {

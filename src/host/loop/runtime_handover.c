@@ -70,6 +70,7 @@ inherit(struct runtime *runtime, struct handover_connection *inherited)
         .conn = conn->id,
         .bytes = buf_span(&inherited->note),
         .address = span_from_text(ws_conn_peer(ws)),
+        .lacks_token = runtime_lacks_token(runtime, ws),
     };
     runtime_run_event(runtime, &event);
 }

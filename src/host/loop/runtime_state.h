@@ -121,6 +121,7 @@ struct runtime {
     struct now clocks;  /* when both were last read for the engine */
     uint64_t ticked_ns; /* of yield_may_begin() */
     uint64_t leave_time_ns;
+    const char *cluster_token; /* runtime_cluster_port.token */
     bool started;
     bool stopping;
     bool finished;
@@ -177,5 +178,13 @@ void runtime_notifier_close(struct runtime_notifier *notifier);
 struct ws_dial *runtime_dial_url(
     struct ws_dialer *dialer, struct span url, struct ws_dial_config config);
 void runtime_perform(struct runtime *runtime, const struct actions *actions);
+
+/* For event.lacks_token. */
+static inline bool
+runtime_lacks_token(const struct runtime *runtime, const struct ws_conn *ws)
+{
+    return runtime->cluster_token != NULL && runtime->cluster_token[0] != '\0' &&
+           !ws_conn_has_token(ws);
+}
 
 #endif

@@ -245,6 +245,8 @@ read_field(struct span line, struct fields *fields, struct http_head *head)
         head->origin = value;
     } else if (is_word(name, "authorization")) {
         head->authorization = value;
+    } else if (is_word(name, "x-api-key")) {
+        head->api_key = value;
     } else if (is_word(name, "content-type")) {
         head->content_type = value;
     } else if (is_word(name, "mpreg-turn")) {
@@ -565,4 +567,13 @@ http_argument(const struct http_arguments *arguments, const char *name)
         }
     }
     return SPAN_NONE;
+}
+
+struct span
+http_bearer_token(struct span authorization)
+{
+    const struct span scheme = SPAN("Bearer ");
+    return ascii_starts_with_any_case(authorization, scheme)
+               ? ascii_trim(span_after(authorization, scheme.size), ascii_is_blank)
+               : SPAN_NONE;
 }

@@ -62,6 +62,7 @@ struct http_head {
     struct span host;   /* of the target if that has one, else the Host header */
     struct span accept; /* these are empty when absent */
     struct span authorization;
+    struct span api_key; /* X-API-Key */
     struct span content_type;
     struct span turn; /* Mpreg-Turn */
     struct span origin;
@@ -124,5 +125,8 @@ MUST_CHECK bool http_arguments_read(struct span query, struct http_arguments *ar
 
 /* The value of the first argument with this name. .data NULL: there is none. */
 struct span http_argument(const struct http_arguments *arguments, const char *name);
+
+/* The token in the value of an Authorization header. Empty: it has another scheme than Bearer. */
+struct span http_bearer_token(struct span authorization);
 
 #endif

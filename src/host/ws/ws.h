@@ -131,6 +131,8 @@ struct ws_listen_config {
     uint16_t port;               /* 0: the system chooses, see ws_listener_port() */
     const struct ws_tls *tls;    /* NULL: plain */
     struct http_origins origins; /* pages of other addresses that may connect */
+    const char *
+        token; /* for ws_conn_has_token(); borrowed, and may change between turns. NULL or "": none */
     struct ws_limits limits;
     struct ws_events events;
 };
@@ -149,6 +151,7 @@ struct ws_service {
 struct ws_dialer_config {
     const struct ws_tls *tls;  /* NULL: plain */
     struct ws_service service; /* instead of `tls`; zeroed: the ordinary service is dialed */
+    const char *token;         /* sent as a Bearer token; borrowed as that of a listener */
     struct ws_limits limits;
     struct ws_events events;
 };
@@ -276,6 +279,9 @@ void ws_conn_set_user(struct ws_conn *conn, void *user);
 
 /* NULL: the connection is plain. */
 const struct ssl_st *ws_conn_session(const struct ws_conn *conn);
+
+/* Whether the request of an accepted connection had the listener's token, as a Bearer token or as X-API-Key. */
+bool ws_conn_has_token(const struct ws_conn *conn);
 
 /* true: we dialed it. */
 bool ws_conn_is_dialed(const struct ws_conn *conn);

@@ -351,6 +351,7 @@ ws_dialer_open(struct ws_host *host, const struct ws_dialer_config *config, stru
     dialer->is_tls = config->tls != NULL;
     dialer->any_host_name = config->tls == NULL || config->tls->any_host_name;
     dialer->service = config->service;
+    dialer->door.token = config->token;
     ws_door_configure(&dialer->door, &config->limits, &config->events);
     return dialer;
 }

@@ -108,6 +108,7 @@ struct ws_door {
     void (*on_stop)(struct ws_door *door); /* the host stops: accept no more. NULL: nothing to do */
     struct ws_limits limits;               /* of WebSocket connections, without zeros */
     struct ws_events events;
+    const char *token; /* of its configuration */
 };
 
 /* The socket of a listening door. */
@@ -185,6 +186,7 @@ struct ws_conn {
     enum ws_conn_state state;
     struct ws_dial *dial; /* waits for this; NULL once it is over */
     bool dialed;
+    bool has_token;
     bool was_open; /* on_opened was called */
     bool congested;
     bool keeps_reading; /* ws_close_reading() */

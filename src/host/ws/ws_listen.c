@@ -224,6 +224,7 @@ ws_listen(struct ws_host *host, const struct ws_listen_config *config, struct re
         return NULL;
     }
     listener->origins = config->origins;
+    listener->door.token = config->token;
     ws_door_configure(&listener->door, &config->limits, &config->events);
     listener->socket.door = &listener->door;
     listener->socket.descriptors_kept = DESCRIPTORS_KEPT;

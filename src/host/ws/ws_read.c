@@ -2,6 +2,7 @@
 /* ws_read.c - what comes from a peer: the greeting, then frames. */
 #include <stdio.h>
 
+#include "core/io.h"
 #include "host/ws/ws_internal.h"
 
 static void
@@ -53,7 +54,7 @@ answer_close(struct ws_conn *conn, struct span payload)
         reason = SPAN("closed by the other end, with a reason that is not UTF-8");
         break;
     }
-    ws_conn_note_close(conn, code, reason.size > 0 ? reason : SPAN("closed by the other end"));
+    ws_conn_note_close(conn, code, reason.size > 0 ? reason : SPAN(CLOSE_WITHOUT_REASON));
     if (ws_queue_control(conn, WS_FRAME_CLOSE, payload)) {
         ws_conn_end(conn);
     } else {

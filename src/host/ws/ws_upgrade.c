@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "base/secret.h"
 #include "host/ws/http_head.h"
 #include "host/ws/http_reply.h"
 #include "host/ws/ws_handshake.h"
@@ -11,7 +12,19 @@
 /* What we are called where a client asks for a name (Sec-WebSocket-Protocol). */
 #define SUBPROTOCOL "mpreg"
 
+static struct span
+token_of(const struct ws_conn *conn)
+{
+    return conn->door->token == NULL ? SPAN_NONE : span_from_text(conn->door->token);
+}
+
 /* ---- As a server ---- */
+
+bool
+ws_conn_has_token(const struct ws_conn *conn)
+{
+    return conn->has_token;
+}
 
 static void
 refuse(struct ws_conn *conn, uint16_t status, const char *text)
@@ -88,6 +101,8 @@ is_upgrade(struct ws_conn *conn, const struct http_head *head)
 static void
 accept_client(struct ws_conn *conn, const struct http_head *head)
 {
+    conn->has_token = secret_matches(http_bearer_token(head->authorization), token_of(conn)) ||
+                      secret_matches(head->api_key, token_of(conn));
     ws_queue_open(conn);
     ws_handshake_begin_answer(&conn->out, head);
     if (http_list_has(head->upgrade.protocols, SUBPROTOCOL)) {
@@ -127,6 +142,11 @@ ws_upgrade_ask(struct ws_conn *conn)
     ws_queue_open(conn);
     ws_handshake_begin_request(&conn->out, address_join(dial->host_name, dial->port).text,
         dial->path, &conn->door->host->mask_keys, conn->accept);
+    if (token_of(conn).size > 0) {
+        buf_add_text(&conn->out, "Authorization: Bearer ");
+        buf_add(&conn->out, token_of(conn));
+        buf_add_text(&conn->out, "\r\n");
+    }
     buf_add_text(&conn->out, "\r\n");
     if (conn->out.overflowed) {
         ws_dial_note(conn->dial, "no memory for a request");

@@ -165,6 +165,15 @@ may_be_silent(const struct bridge *bridge, struct span url)
     return coverage_is_silent(sending_proved_at(bridge->member, url), bridge->now.mono);
 }
 
+/* A drained server is awaited for as long as a silent member. */
+static bool
+may_return(const struct bridge *bridge, struct span url)
+{
+    const struct instant paused_at = feeds_paused_at(bridge->member, url);
+    return paused_at.ns == 0 ? may_be_silent(bridge, url)
+                             : instant_between(paused_at, bridge->now.mono) < ABSENCE_MAX_NS;
+}
+
 bool
 silent_subscribers_hold(
     struct bridge *bridge, struct span topic, const struct subscription *matches)
@@ -173,7 +182,7 @@ silent_subscribers_hold(
     for (const struct subscription *match = matches; match != NULL && matches->next_match != NULL;
          match = match->next_match) {
         if (!feeds_can_reach(bridge->member, node_of(match)) &&
-            may_be_silent(bridge, node_of(match))) {
+            may_return(bridge, node_of(match))) {
             return true;
         }
     }

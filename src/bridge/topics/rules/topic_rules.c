@@ -27,7 +27,8 @@ static const struct {
     [TOPIC_QUEUE_FULL] = { "queue_full",
         "the queue is full: the link or a subscriber is too slow" },
     [TOPIC_EXPIRED] = { "expired", "it waited too long for a slow link or subscriber" },
-    [TOPIC_NODE_DOWN] = { "node_down", "a subscriber, or its server or node, is not connected" },
+    [TOPIC_NODE_DOWN] = { "node_down",
+        "a subscriber, or its server or node, is not connected or is drained" },
     [TOPIC_INVALID] = { "invalid", "not a valid message, or nested too deeply" },
     [TOPIC_LATE_REPLY] = { "late_reply",
         "a reply to a request that is unknown, too old or answered too often" },
@@ -37,6 +38,8 @@ static const struct {
                                        "withdrawn its consent" },
     [TOPIC_DISK_FAILED] = { "disk_failed",
         "the disk of its backlog was full, too slow, failing or damaged" },
+    [TOPIC_SERVER_DENIED] = { "server_denied",
+        "the namespace policy of a subscriber's server drops the topic" },
     [TOPIC_UNCERTAIN] = { "uncertain",
         "it may have arrived, but a bridge or connection failed, another bridge took over, or the "
         "link was closed, before the confirmation" },

@@ -6,8 +6,10 @@
  */
 #include "core/json/json_put.h"
 #include "core/member/member_state.h"
+#include "core/member/server/drain.h"
 #include "core/member/topics/barrier.h"
 #include "core/member/topics/feeds.h"
+#include "core/member/topics/namespace_policy.h"
 
 /* A call with nearly the default time does not name it: the difference is noise, and the message is cheaper. */
 #define TIMEOUT_SLACK_MS 250u
@@ -420,10 +422,14 @@ take_unawaited_response(
     enum echo_purpose purpose;
     if (!echo_receive(member, peer_text_span(&peer->url), response->request_id, &purpose)) {
         if (!take_survival(member, peer, response->request_id) &&
+            !namespace_policy_receive(member, peer, response) &&
             !member_check_receive(member, peer, response)) {
             relay_response(member, peer, response);
         }
-    } else if (purpose == ECHO_CHECK) {
+        return;
+    }
+    drain_note_echo(member, peer_text_span(&peer->url));
+    if (purpose == ECHO_CHECK) {
         sending_note_echo(member, peer);
         member_check_note_echo(member, peer);
     } else if (purpose == ECHO_BARRIER) {
@@ -495,6 +501,13 @@ member_call_lost(struct member *member, struct waiting_call *call)
     } else {
         end_call(member, call, MEMBER_LOST, SPAN_NONE);
     }
+}
+
+void
+member_call_refused(struct member *member, struct waiting_call *call)
+{
+    call->unsent = true;
+    end_call(member, call, MEMBER_FAILED, SPAN(MEMBER_ERROR_DRAINED));
 }
 
 /*

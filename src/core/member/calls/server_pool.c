@@ -3,6 +3,7 @@
 #include "core/member/calls/server_pool.h"
 
 #include "core/member/member_state.h"
+#include "core/member/server/drain.h"
 #include "core/member/server/identified_dial.h"
 
 /* A server that answers after so long a pause may have been unreachable, and have missed the dials of that time. */
@@ -395,6 +396,18 @@ server_pool_dialed(struct member *member, const struct event *event)
     return true;
 }
 
+/* NULL: nobody waits for an answer on this connection. */
+static struct waiting_call *
+open_call(struct member *member, const struct server_pool *pool, const struct slot *slot)
+{
+    struct waiting_call *call =
+        slot->state == SLOT_BUSY
+            ? calls_find(&member->calls, span_from(slot->request_id, CALLS_ID_SIZE))
+            : NULL;
+    /* A repeated call has the same id at another node. */
+    return call != NULL && conn_equal(call->conn, pool->peer->conn) ? call : NULL;
+}
+
 struct waiting_call *
 server_pool_closed(struct member *member, struct conn_id conn)
 {
@@ -403,14 +416,25 @@ server_pool_closed(struct member *member, struct conn_id conn)
     if (slot == NULL) {
         return NULL;
     }
-    struct waiting_call *call =
-        slot->state == SLOT_BUSY
-            ? calls_find(&member->calls, span_from(slot->request_id, CALLS_ID_SIZE))
-            : NULL;
+    struct waiting_call *call = open_call(member, pool, slot);
     set_state(member, pool, slot, SLOT_UNUSED);
     dispatch(member, pool);
-    /* A repeated call has the same id at another node. */
-    return call != NULL && conn_equal(call->conn, pool->peer->conn) ? call : NULL;
+    return call;
+}
+
+struct waiting_call *
+server_pool_refused(struct member *member, struct conn_id conn)
+{
+    struct server_pool *pool;
+    struct slot *slot = find_slot(member, 0, conn, &pool);
+    if (slot == NULL) {
+        return NULL;
+    }
+    /* The engine may end calls when it learns of the drain, so the call is looked up after that. */
+    drain_note_refusal(member, peer_text_span(&pool->peer->url));
+    struct waiting_call *call = open_call(member, pool, slot);
+    release(member, pool, slot);
+    return call;
 }
 
 static void

@@ -52,6 +52,9 @@ bool server_pool_dialed(struct member *member, const struct event *event);
 /* A connection that is no peer's has closed. Returns the call that is lost with it, or NULL. */
 struct waiting_call *server_pool_closed(struct member *member, struct conn_id conn);
 
+/* A drained server has sent a refusal on a connection that is no peer's. Returns the call that did not run, or NULL. */
+struct waiting_call *server_pool_refused(struct member *member, struct conn_id conn);
+
 /* Every few seconds: close unused connections, and dial again after a failure. */
 void server_pool_sweep(struct member *member);
 

@@ -40,6 +40,10 @@ static const struct {
     [ISOLATION_DIALED_FOREIGN] = { "dialed_foreign",
         "the node that answered belongs to another federation; use a bridge" },
     [ISOLATION_FOREIGN_CALL] = { "foreign_call", "call of another cluster; use a bridge" },
+    [ISOLATION_BAD_SIGNATURE] = { "bad_signature",
+        "gossip is not signed with the cluster's secret" },
+    [ISOLATION_NO_TOKEN] = { "no_token",
+        "the cluster's token is missing or wrong; send it as the client's auth_token" },
 };
 
 /* A cluster's entries in `bridges` take precedence over `allowed_clusters`, which would void their lists of nodes. */

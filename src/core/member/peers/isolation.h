@@ -58,9 +58,11 @@ enum isolation_reason {
     ISOLATION_CLIENT_AS_PEER,   /* server traffic on a client's connection */
     ISOLATION_DIALED_FOREIGN,   /* who answers at a seed belongs to another cluster (loophole 3) */
     ISOLATION_FOREIGN_CALL,     /* a call that names another cluster as its source (loophole 6) */
+    ISOLATION_BAD_SIGNATURE,    /* gossip without the signature of the cluster's secret */
+    ISOLATION_NO_TOKEN,         /* a client without the cluster's token */
 };
 
-#define ISOLATION_REASON_COUNT (ISOLATION_FOREIGN_CALL + 1)
+#define ISOLATION_REASON_COUNT (ISOLATION_NO_TOKEN + 1)
 
 /* Whether `cluster_id`'s node `node_url` may be a peer: ISOLATION_NONE or the reason why not. */
 enum isolation_reason isolation_judge(

@@ -61,6 +61,9 @@ member_check_result(const struct member *member, const struct roster_node *node)
         (check->has_answered || roster_status_is_old(node, member->now->mono))) {
         return MEMBER_CHECK_SILENT;
     }
+    if (node->signature != GOSSIP_SIGNATURE_FITS) {
+        return MEMBER_CHECK_OTHER_SECRET;
+    }
     if (check->cannot_dial) {
         return MEMBER_CHECK_CANNOT_DIAL;
     }
@@ -284,6 +287,12 @@ member_check_note_echo(struct member *member, const struct peer *peer)
     check->unanswered_rounds = 0;
     check->relayed_descriptors = 0;
     check->has_answered = true;
+}
+
+void
+member_check_note_refusal(struct roster_node *node)
+{
+    node->check.unanswered_rounds = 0;
 }
 
 bool

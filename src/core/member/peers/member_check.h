@@ -16,8 +16,9 @@ enum member_check_result {
     MEMBER_CHECK_ABSENT = 0,   /* a bridge, a member of another cluster, or one that has gone */
     MEMBER_CHECK_DISCONNECTED, /* no connection, although others relay its new descriptors */
     MEMBER_CHECK_SILENT,       /* connected, but the echo is overdue */
-    MEMBER_CHECK_CANNOT_DIAL,  /* a server that has no connection of its own for its calls */
-    MEMBER_CHECK_NOT_LISTED,   /* its catalog lacks our offers or our subscription */
+    MEMBER_CHECK_OTHER_SECRET, /* its gossip shows that it cannot believe ours, or we cannot believe it */
+    MEMBER_CHECK_CANNOT_DIAL, /* a server that has no connection of its own for its calls */
+    MEMBER_CHECK_NOT_LISTED,  /* its catalog lacks our offers or our subscription */
     MEMBER_CHECK_NOT_DIALED, /* a server that we cannot dial: calls work, publications to it do not */
     MEMBER_CHECK_PASSED,
 };

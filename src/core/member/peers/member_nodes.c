@@ -4,12 +4,18 @@
 #include "core/member/member_state.h"
 #include "core/member/topics/feeds.h"
 
+/* It takes no call now, but may soon. */
+static bool
+is_pausing(const struct roster_node *node)
+{
+    return node->stop.state == STOP_RESTARTING || roster_is_drained(node);
+}
+
 static struct conn_id
 connection_to(const struct member *member, struct span url)
 {
     const struct roster_node *node = roster_find(&member->roster, url);
-    return node == NULL || node->stop.state == STOP_RESTARTING ? CONN_NONE
-                                                               : member_connection(member, node);
+    return node == NULL || is_pausing(node) ? CONN_NONE : member_connection(member, node);
 }
 
 bool
@@ -36,7 +42,7 @@ member_connecting(const struct member *member, struct span node_id)
         const struct seed *seed = seeds_find(&member->seeds, node_id);
         return seed != NULL && seed->answer < SEED_ANSWER_MEMBER && seed->dialer.failures == 0;
     }
-    return node->stop.state == STOP_RESTARTING ||
+    return is_pausing(node) ||
            (member_connection(member, node).v == 0 && roster_expects(node, member->now->mono));
 }
 
@@ -129,6 +135,8 @@ member_next_node(
         .is_dialect_unknown = status->is_dialect_unknown,
         .keeps_closing = status->is_server && node->closings >= CLOSINGS_MAX &&
                          instant_between(node->closed_at, now.mono) < MEMBER_SILENCE_NS,
+        .is_drained = roster_is_drained(node),
+        .signature = node->signature,
         .check = member_check_result(member, node),
         .dial_error = dial_error(member, node),
         .feed_error = feeds_dial_error(member, peer_text_span(&node->url)),

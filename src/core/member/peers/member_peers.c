@@ -8,6 +8,7 @@
 #include "core/member/member_state.h"
 #include "core/member/peers/dead_subscriptions.h"
 #include "core/member/topics/feeds.h"
+#include "core/member/topics/namespace_policy.h"
 #include "core/member/topics/publication_hold.h"
 
 /* An error text: two cluster ids and the words around them. */
@@ -74,6 +75,7 @@ member_accept(struct member *member, const struct event *event)
         return;
     }
     peer_init_accepted(peer, event->conn, event->address);
+    peer->lacks_token = event->lacks_token;
     member->inbound_count++;
     peer_note_activity(peer, member->now->mono);
     if (event->bytes.size > 0) {
@@ -411,6 +413,7 @@ member_met(struct member *member, struct peer *peer, const struct status *status
         member->actions->list[first].receive_max = MEMBER_SNAPSHOT_SIZE_MAX;
     }
     member_update_invitation(member, node);
+    namespace_policy_ask_first(member, peer);
 }
 
 /*
@@ -503,6 +506,7 @@ lose_node(struct member *member, struct roster_node *node, const struct peer *pe
     if (roster_connection(node).v != 0) {
         return;
     }
+    node->drained_at.ns = 0;
     LOG_INFO(member->log, "peer.down", LOG_SPAN("peer", peer_text_span(&node->url)),
         LOG_SPAN("reason", event->reason));
     member_tell_reached(member, node);
@@ -517,6 +521,7 @@ member_free_peer(struct member *member, struct peer *peer, struct actions *actio
 {
     server_pool_free(member, peer, actions);
     feeds_free(member, peer, actions);
+    namespace_policy_free(member, peer);
     member_end_congestion(member, peer);
     member_end_snapshot(peer);
     mem_give(member->mem, peer, sizeof(*peer));
@@ -535,7 +540,9 @@ member_closed(struct member *member, const struct event *event)
     }
     sending_note_closed(member, peer);
     member->events.client_gone(member->events.owner, event->conn);
-    member_dial_fail(member, peer->dial_ticket, DIAL_END_CLOSED, event->reason);
+    member_dial_fail(member, peer->dial_ticket, DIAL_END_CLOSED,
+        span_is(event->reason, CLOSE_WITHOUT_REASON) ? SPAN(MEMBER_DIAL_TURNED_AWAY)
+                                                     : event->reason);
     struct roster_node *node =
         peer->url.size == 0 ? NULL : roster_find(&member->roster, peer_text_span(&peer->url));
     bool node_stays = node != NULL && !peer->dialed && node->dialed.v != 0;

@@ -410,11 +410,10 @@ judge_borrowed(struct peer *peer, const struct peer_claim *claim,
     return PEER_NOTHING;
 }
 
-enum peer_verdict
-peer_judge(struct peer *peer, const struct peer_claim *claim,
+static enum peer_verdict
+judge_by_state(struct peer *peer, const struct peer_claim *claim,
     const struct peer_circumstances *circumstances, enum isolation_reason *reason)
 {
-    *reason = ISOLATION_NONE;
     switch (peer->state) {
     case PEER_FRESH:
         return judge_fresh(peer, claim, circumstances, reason);
@@ -430,6 +429,17 @@ peer_judge(struct peer *peer, const struct peer_claim *claim,
         break;
     }
     return PEER_NOTHING;
+}
+
+/* The dials of MPREG servers carry no token, so only the requests of a client need one. */
+enum peer_verdict
+peer_judge(struct peer *peer, const struct peer_claim *claim,
+    const struct peer_circumstances *circumstances, enum isolation_reason *reason)
+{
+    *reason = ISOLATION_NONE;
+    const enum peer_verdict verdict = judge_by_state(peer, claim, circumstances, reason);
+    return verdict == PEER_ASKS && peer->lacks_token ? refuse(peer, ISOLATION_NO_TOKEN, reason)
+                                                     : verdict;
 }
 
 const char *

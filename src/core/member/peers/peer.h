@@ -93,6 +93,7 @@ enum handover_state {
 
 struct server_pool;
 struct congestion;
+struct namespace_policy;
 
 /* Each group of fields has one file that writes it. */
 struct peer {
@@ -119,6 +120,10 @@ struct peer {
     struct congestion *congestion; /* calls sent while `congested`; or NULL */
     /* member_peers.c */
     uint32_t silent_checks; /* in a row, while it had open calls */
+    bool lacks_token;       /* as in its EVENT_ACCEPTED */
+    /* namespace_policy.c */
+    struct namespace_policy *namespace_policy; /* of a dialed server; NULL: it denies nothing */
+    bool awaits_namespace_policy;
     /* server_pool.c */
     struct server_pool *pool; /* of a dialed, serial peer that has been called; or NULL */
     /* member_stop.c */

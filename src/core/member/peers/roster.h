@@ -20,6 +20,7 @@
 #include "core/member/peers/stop_notice.h"
 #include "core/member/server/echo.h"
 #include "core/member/topics/sending.h"
+#include "core/wire/gossip_signature.h"
 #include "core/wire/status.h"
 
 /*
@@ -88,7 +89,9 @@ struct roster_node {
     struct peer_text replaced_instance; /* the last one that lost the URL to another */
     struct instant repair_after;        /* the earliest next repair of a stale dial of it */
     uint32_t closings; /* short-lived connections of ours that this process has closed, in a row */
-    struct instant closed_at; /* the last of them */
+    struct instant closed_at;        /* the last of them */
+    struct instant drained_at;       /* drain.h; .ns 0: it is not drained */
+    enum gossip_signature signature; /* of its last gossip */
     struct dialer dialer;
     struct addresses addresses;
 };
@@ -98,6 +101,12 @@ static inline bool
 roster_fails_check(const struct roster_node *node)
 {
     return node->check.unanswered_rounds > 1 || node->check.was_silent;
+}
+
+static inline bool
+roster_is_drained(const struct roster_node *node)
+{
+    return node->drained_at.ns != 0;
 }
 
 #define ROSTER_HINT_BITS 9u

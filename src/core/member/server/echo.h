@@ -17,7 +17,7 @@ enum echo_purpose {
     ECHO_BARRIER,   /* barrier.h */
     ECHO_FENCE,     /* feeds.h */
     ECHO_ORDERING,  /* member_ordering.c */
-    ECHO_STIMULUS,  /* only makes the server send something: member_stale_dial.c, member_stop.c */
+    ECHO_STIMULUS, /* only makes the server send something: member_stale_dial.c, member_stop.c, drain.c */
 };
 
 #define ECHO_PURPOSE_COUNT (ECHO_STIMULUS + 1)

@@ -40,7 +40,8 @@ barrier_set(struct member *member, bool asks_bridges)
 static bool
 is_pending(const struct roster_node *node, uint64_t number)
 {
-    return node->echoes[ECHO_BARRIER].answered < number && number <= node->barrier;
+    return node->echoes[ECHO_BARRIER].answered < number && number <= node->barrier &&
+           !roster_is_drained(node);
 }
 
 bool

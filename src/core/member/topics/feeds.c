@@ -3,6 +3,7 @@
 #include "core/member/topics/feeds.h"
 
 #include "core/member/member_state.h"
+#include "core/member/server/drain.h"
 #include "core/member/server/identified_dial.h"
 #include "core/wire/rpc.h"
 
@@ -261,14 +262,20 @@ feeds_fence(struct member *member, struct feed_account *account)
     }
 }
 
-/* A server sends nothing but answers on such a connection. An error answers a fence as well as a result does. */
+/* A refusal closes the feed's connection, so no answer behind it confirms anything. Any other error answers a fence as a result does. */
 void
-feeds_receive(struct member *member, const struct event *event)
+feeds_receive(struct member *member, struct conn_id conn, const struct answer *answer)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        if (feed->fenced != 0 && feed->conn.v != 0 && conn_equal(feed->conn, event->conn)) {
+        if (feed->conn.v == 0 || !conn_equal(feed->conn, conn)) {
+            continue;
+        }
+        if (drain_is_refusal(answer)) {
+            drain_note_refusal(member, peer_text_span(&feed->url));
+        } else if (feed->fenced != 0 && span_is(answer->u, FENCE_ID)) {
             note_answer(member, feed);
         }
+        return;
     }
 }
 
@@ -328,10 +335,23 @@ flush(struct member *member, struct feed *feed)
     follow_fence(member, feed);
 }
 
-static bool
-is_connected(const struct peer *peer)
+/* Since when a connected server has been given nothing: it is drained, or its namespace policy is on its way. .ns 0: it takes publications. */
+static struct instant
+paused_at(const struct member *member, const struct peer *peer)
 {
-    return peer != NULL && (!peer->serial || peer->dialed);
+    if (peer == NULL || !peer->serial) {
+        return (struct instant){ 0 };
+    }
+    const struct roster_node *node = roster_find(&member->roster, peer_text_span(&peer->url));
+    return node != NULL && roster_is_drained(node) ? node->drained_at
+           : peer->awaits_namespace_policy         ? peer->up_at
+                                                   : (struct instant){ 0 };
+}
+
+static bool
+is_connected(const struct member *member, const struct peer *peer)
+{
+    return peer != NULL && (!peer->serial || (peer->dialed && paused_at(member, peer).ns == 0));
 }
 
 /* A server that is blocked by a subscriber still sends its STATUS. One that is cut off or frozen does not. */
@@ -423,6 +443,7 @@ ensure_feed(struct member *member, const struct peer *peer, struct feed_account 
         feed->peer = peer;
         feed->url = peer->url;
         feed->is_to_server = peer->serial;
+        feed->size_limit = member_size_limit(member, peer->conn);
         feed->account = account;
         list_init(&feed->queue);
         list_init(&feed->unconfirmed);
@@ -469,16 +490,37 @@ compose(struct member *member, const struct feed *feed, const struct pubsub_publ
 bool
 feeds_can_reach(struct member *member, struct span node_id)
 {
-    return is_connected(member_peer_of(member, node_id));
+    return is_connected(member, member_peer_of(member, node_id));
+}
+
+struct instant
+feeds_paused_at(const struct member *member, struct span node_id)
+{
+    return paused_at(member, member_peer_of(member, node_id));
+}
+
+/* The feed in which a publication can be sent, or wait. NULL: there is none, or no memory. */
+static struct feed *
+choose_feed(struct member *member, struct span node_id, struct feed_account *account)
+{
+    const struct peer *peer = member_peer_of(member, node_id);
+    if (is_connected(member, peer)) {
+        return ensure_feed(member, peer, account);
+    }
+    struct feed *feed = find_waiting(member, node_id, account);
+    if (feed == NULL && paused_at(member, peer).ns != 0 && peer->dialed) {
+        feed = ensure_feed(member, peer, account);
+        feeds_free(member, peer, member->actions);
+    }
+    return feed;
 }
 
 enum member_call_result
 feeds_send(struct member *member, struct span node_id, const struct feed_publication *publication)
 {
     const struct peer *peer = member_peer_of(member, node_id);
-    struct feed *feed = is_connected(peer) ? ensure_feed(member, peer, publication->account)
-                                           : find_waiting(member, node_id, publication->account);
-    if (!is_connected(peer) && (feed == NULL || publication->patience == FEED_IMPATIENT)) {
+    struct feed *feed = choose_feed(member, node_id, publication->account);
+    if (!is_connected(member, peer) && (feed == NULL || publication->patience == FEED_IMPATIENT)) {
         return MEMBER_CALL_NOT_CONNECTED;
     }
     struct span parts[3] = { [1] = publication->message.payload };
@@ -705,7 +747,7 @@ feeds_sweep(struct member *member)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
         const struct peer *peer = member_peer_of(member, peer_text_span(&feed->url));
-        if (feed->peer == NULL && is_connected(peer) &&
+        if (feed->peer == NULL && is_connected(member, peer) &&
             ensure_feed(member, peer, feed->account) != feed) {
             free_feed(member, feed);
             continue;
@@ -735,7 +777,8 @@ feeds_free(struct member *member, const struct peer *peer, struct actions *actio
         if (feed->peer != peer) {
             continue;
         }
-        bool parks = actions != NULL && was_silent(member, feed);
+        bool parks =
+            actions != NULL && (was_silent(member, feed) || paused_at(member, peer).ns != 0);
         lose_queue(member, feed, parks);
         disconnect(member, feed, actions);
         if (parks) {

@@ -10,7 +10,7 @@
  * processed everything before it.
  *
  * A member that falls silent may still have its subscribers. When its connection ends, its feeds are *parked*: publications wait
- * there for their usual time, and no fence waits for them.
+ * there for their usual time, and no fence waits for them. So are the feeds of a drained server (drain.h).
  */
 #ifndef CORE_MEMBER_FEEDS_H
 #define CORE_MEMBER_FEEDS_H
@@ -57,6 +57,9 @@ struct feed_publication {
 /* false: feeds_send() would return MEMBER_CALL_NOT_CONNECTED for FEED_IMPATIENT. */
 bool feeds_can_reach(struct member *member, struct span node_id);
 
+/* Since when this server is connected, but takes no publication for now, as when it is drained. .ns 0: that is not so. */
+struct instant feeds_paused_at(const struct member *member, struct span node_id);
+
 MUST_CHECK enum member_call_result feeds_send(
     struct member *member, struct span node_id, const struct feed_publication *publication);
 
@@ -100,8 +103,8 @@ feeds_are_fenced(const struct feed_account *account)
 /* Any event but a message: feeds send what they can. true: the event was of a feed's own connection or dial. */
 bool feeds_step(struct member *member, const struct event *event);
 
-/* A message on a connection that is no peer's. */
-void feeds_receive(struct member *member, const struct event *event);
+/* An answer on a connection that is no peer's. */
+void feeds_receive(struct member *member, struct conn_id conn, const struct answer *answer);
 
 /* The node has answered an echo that was a fence. */
 void feeds_note_echo(struct member *member, struct span node_id);
@@ -109,7 +112,7 @@ void feeds_note_echo(struct member *member, struct span node_id);
 /* Every few seconds: fence and expire publications, resume parked feeds, close idle connections, and dial again after a failure. */
 void feeds_sweep(struct member *member);
 
-/* The peer goes. With `actions`, its feeds close their connections, and are parked if it was silent. */
+/* The peer goes or pauses. With `actions`, its feeds close their connections, and are parked if it was silent or pauses. */
 void feeds_free(struct member *member, const struct peer *peer, struct actions *actions);
 
 /* Why the connection for a server's publications keeps failing to open; empty if it does not. */

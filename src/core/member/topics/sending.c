@@ -118,6 +118,14 @@ sending_note_echo(struct member *member, const struct peer *peer)
     node->sending.proved_at = track->asked_at;
 }
 
+void
+sending_note_refusal(const struct member *member, struct roster_node *node)
+{
+    if (node->sending.conn.v != 0) {
+        node->sending.proved_at = member->now->mono;
+    }
+}
+
 /*
  * A server judges a subscription and its cached routes by its wall clock. If that is far ahead of ours, it caches routes without us.
  * If it is then set back, those routes last longer by that step. Such a time is reported as a series of breaks.

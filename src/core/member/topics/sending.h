@@ -59,6 +59,9 @@ void sending_note_message(struct member *member, struct peer *peer);
 /* The answer to a check's echo has come, and the check has not noted it yet. */
 void sending_note_echo(struct member *member, const struct peer *peer);
 
+/* The member is drained, so it has no publications to send. */
+void sending_note_refusal(const struct member *member, struct roster_node *node);
+
 /* A STATUS shows that the node's clock is `offset_ns` ahead of ours, and was set by `step_ns` since the last one. */
 void sending_note_clock(struct member *member, struct roster_node *node, struct span instance_id,
     int64_t offset_ns, int64_t step_ns);

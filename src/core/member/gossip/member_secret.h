@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* member_secret.h - the cluster's gossip secret: which gossip is believed. Private to the member. */
+#ifndef CORE_MEMBER_MEMBER_SECRET_H
+#define CORE_MEMBER_MEMBER_SECRET_H
+
+#include "core/member/member.h"
+
+/* Sign the gossip message in member->out, if there is a secret. */
+void member_sign_gossip(struct member *member);
+
+/* Whether this gossip of a peer counts. Notes for its node how the signature fits. */
+MUST_CHECK bool member_believes_gossip(
+    struct member *member, const struct peer *peer, const struct envelope *envelope);
+
+#endif
