@@ -8,6 +8,7 @@
  * caller of an unreadable call gets an error.
  */
 #include "core/json/json_write.h"
+#include "core/member/gossip/member_secret.h"
 #include "core/member/member_state.h"
 #include "core/member/server/drain.h"
 #include "core/member/topics/feeds.h"
@@ -298,7 +299,9 @@ handle(struct member *member, struct peer *peer, const struct received *received
         if (!peer->is_sender_noted) {
             sending_note_message(member, peer);
         }
-        member_gossip(member, peer, &received->envelope, &received->gossip);
+        if (member_believes_gossip(member, peer, &received->envelope)) {
+            member_gossip(member, peer, &received->envelope, &received->gossip);
+        }
         break;
     case PEER_CALLS:
         take_fabric(member, peer, &received->fabric, received->message);
@@ -462,9 +465,16 @@ receive_beside_peers(struct member *member, const struct event *event)
         answer_decode(&envelope, &scratch, &answer, &fault) != MESSAGE_OK) {
         return;
     }
-    feeds_receive(member, event->conn, &answer);
-    struct waiting_call *call =
-        drain_is_refusal(&answer) ? server_pool_refused(member, event->conn) : NULL;
+    if (!drain_is_refusal(&answer)) {
+        feeds_receive(member, event->conn, answer.u);
+        return;
+    }
+    /* That closes the feed's connection, so no answer behind the refusal confirms anything. */
+    const struct peer *fed = feeds_find_peer(member, event->conn);
+    if (fed != NULL) {
+        drain_note_refusal(member, peer_text_span(&fed->url));
+    }
+    struct waiting_call *call = server_pool_refused(member, event->conn);
     if (call != NULL) {
         member_call_refused(member, call);
     }

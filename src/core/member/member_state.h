@@ -176,6 +176,13 @@ member_runs_bridge(const struct member *member)
     return text_list_has(&member->config.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
 }
 
+/* Empty: there is none. */
+static inline struct span
+member_gossip_secret(const struct member *member)
+{
+    return span_from(member->gossip_secret, member->gossip_secret_size);
+}
+
 /* For roster_status.unavailable. Both spellings of a name have one hash. */
 static inline uint32_t
 member_hash_function(const struct member *member, struct span name)

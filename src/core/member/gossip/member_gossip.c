@@ -7,7 +7,6 @@
  * others say of them is answered with the truth. Somebody else's news that a node or a function of
  * it is gone do not count while that node itself is connected to us.
  */
-#include "core/member/gossip/member_secret.h"
 #include "core/member/member_state.h"
 
 static void
@@ -454,9 +453,6 @@ void
 member_gossip(struct member *member, struct peer *peer, const struct envelope *envelope,
     const struct gossip *gossip)
 {
-    if (!member_believes_gossip(member, peer, envelope)) {
-        return;
-    }
     bool worth = !member_runs_bridge(member);
     if (gossip->type == GOSSIP_CATALOG_UPDATE) {
         worth = apply_update(member, peer, envelope, gossip);

@@ -4,17 +4,11 @@
 
 #include "core/member/member_state.h"
 
-static struct span
-secret_of(const struct member *member)
-{
-    return span_from(member->gossip_secret, member->gossip_secret_size);
-}
-
 void
 member_set_gossip_secret(struct member *member, struct span secret)
 {
     CHECK(secret.size <= sizeof(member->gossip_secret));
-    if (span_equal(secret, secret_of(member))) {
+    if (span_equal(secret, member_gossip_secret(member))) {
         return;
     }
     struct packer packer = pack_into(member->gossip_secret, secret.size);
@@ -23,18 +17,12 @@ member_set_gossip_secret(struct member *member, struct span secret)
     member_tell_all_again(member);
 }
 
-void
-member_sign_gossip(struct member *member)
-{
-    gossip_sign(&member->out, secret_of(member), member->mem);
-}
-
 bool
 member_believes_gossip(
     struct member *member, const struct peer *peer, const struct envelope *envelope)
 {
     enum gossip_signature signature;
-    if (!gossip_verify(envelope, secret_of(member), member->mem, &signature)) {
+    if (!gossip_verify(envelope, member_gossip_secret(member), member->mem, &signature)) {
         member_drop_gossip(
             member, peer, &(struct message_fault){ .result = MESSAGE_TOO_LARGE, .key = "payload" });
         return false;

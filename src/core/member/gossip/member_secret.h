@@ -5,9 +5,6 @@
 
 #include "core/member/member.h"
 
-/* Sign the gossip message in member->out, if there is a secret. */
-void member_sign_gossip(struct member *member);
-
 /* Whether this gossip of a peer counts. Notes for its node how the signature fits. */
 MUST_CHECK bool member_believes_gossip(
     struct member *member, const struct peer *peer, const struct envelope *envelope);

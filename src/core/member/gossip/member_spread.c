@@ -4,7 +4,6 @@
  *
  * Each message names the peers of its sender, and a receiver passes it on only to the others. In a full mesh that is nobody.
  */
-#include "core/member/gossip/member_secret.h"
 #include "core/member/member_state.h"
 
 /* Of the URLs in one message. A peer that is not named gets more copies than it needs. */
@@ -46,13 +45,13 @@ compose(struct member *member, const struct envelope *envelope, const struct gos
     next.sent_to = member_recipients(member, member->actions->arena);
     buf_reset(&member->out);
     gossip_encode_passed_on(&member->out, envelope, &next, member->config.url);
-    member_sign_gossip(member);
+    gossip_sign(&member->out, member_gossip_secret(member), member->mem);
     if (member->out.overflowed || member->out.size > DIALED_MESSAGE_SIZE_MAX) {
         /* Not every connection takes it, so the list might be wrong. */
         next.sent_to.count = 0;
         buf_reset(&member->out);
         gossip_encode_passed_on(&member->out, envelope, &next, member->config.url);
-        member_sign_gossip(member);
+        gossip_sign(&member->out, member_gossip_secret(member), member->mem);
     }
     return member_composed(member);
 }
@@ -139,7 +138,7 @@ compose_delta(struct member *member, struct delta *delta, bool travels)
     gossip_encode_begin(&member->out, &header);
     delta_encode(&member->out, delta);
     gossip_encode_end(&member->out, &header);
-    member_sign_gossip(member);
+    gossip_sign(&member->out, member_gossip_secret(member), member->mem);
     return !member->out.overflowed && member->out.size <= DIALED_MESSAGE_SIZE_MAX;
 }
 

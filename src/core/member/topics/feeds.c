@@ -3,7 +3,6 @@
 #include "core/member/topics/feeds.h"
 
 #include "core/member/member_state.h"
-#include "core/member/server/drain.h"
 #include "core/member/server/identified_dial.h"
 #include "core/wire/rpc.h"
 
@@ -262,20 +261,31 @@ feeds_fence(struct member *member, struct feed_account *account)
     }
 }
 
-/* A refusal closes the feed's connection, so no answer behind it confirms anything. Any other error answers a fence as a result does. */
-void
-feeds_receive(struct member *member, struct conn_id conn, const struct answer *answer)
+static struct feed *
+find_by_connection(const struct member *member, struct conn_id conn)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        if (feed->conn.v == 0 || !conn_equal(feed->conn, conn)) {
-            continue;
+        if (feed->conn.v != 0 && conn_equal(feed->conn, conn)) {
+            return feed;
         }
-        if (drain_is_refusal(answer)) {
-            drain_note_refusal(member, peer_text_span(&feed->url));
-        } else if (feed->fenced != 0 && span_is(answer->u, FENCE_ID)) {
-            note_answer(member, feed);
-        }
-        return;
+    }
+    return NULL;
+}
+
+const struct peer *
+feeds_find_peer(const struct member *member, struct conn_id conn)
+{
+    const struct feed *feed = find_by_connection(member, conn);
+    return feed == NULL ? NULL : feed->peer;
+}
+
+/* An error answers a fence as well as a result does. */
+void
+feeds_receive(struct member *member, struct conn_id conn, struct span u)
+{
+    struct feed *feed = find_by_connection(member, conn);
+    if (feed != NULL && feed->fenced != 0 && span_is(u, FENCE_ID)) {
+        note_answer(member, feed);
     }
 }
 

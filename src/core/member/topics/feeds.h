@@ -103,8 +103,11 @@ feeds_are_fenced(const struct feed_account *account)
 /* Any event but a message: feeds send what they can. true: the event was of a feed's own connection or dial. */
 bool feeds_step(struct member *member, const struct event *event);
 
-/* An answer on a connection that is no peer's. */
-void feeds_receive(struct member *member, struct conn_id conn, const struct answer *answer);
+/* The server to which this is a feed's own connection; or NULL. */
+const struct peer *feeds_find_peer(const struct member *member, struct conn_id conn);
+
+/* An answer with this `u`, on a connection that is no peer's. It is no refusal (drain.h). */
+void feeds_receive(struct member *member, struct conn_id conn, struct span u);
 
 /* The node has answered an echo that was a fence. */
 void feeds_note_echo(struct member *member, struct span node_id);
