@@ -637,7 +637,8 @@ TEST(changes_of_carrier_open_no_further_connections)
         ck_assert_uint_eq(count_got(feeds[link]), round);
         carry(far[1 - link], (struct link_interest){ .exports = true });
         carry(far[link], (struct link_interest){ .exports = false });
-        rig_say(&rig, feeds[link], SPAN("{\"r\":{},\"u\":\"f\"}")); /* the term's last fence */
+        rig_say(&rig, feeds[link],
+            SPAN("{\"r\":{},\"u\":\"bridge-check-fence\"}")); /* the term's last fence */
         pass(100 * MS_NS);
     }
 }

@@ -79,7 +79,7 @@ fence(void)
 static void
 answer_fence(void)
 {
-    rig_hear_span(&rig, own, SPAN("{\"r\":{},\"u\":\"f\"}"));
+    rig_hear_span(&rig, own, SPAN("{\"r\":{},\"u\":\"bridge-check-fence\"}"));
 }
 
 static void
