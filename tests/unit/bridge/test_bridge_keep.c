@@ -434,7 +434,7 @@ TEST(a_changed_export_rate_does_not_apply_to_the_past)
     tell_interest("a.#");
     pass(8 * SEC_NS);
     ck_assert_str_eq(exported(), "abcdefghij");
-    reload(LIMITED("59/m"));
+    reload(LIMITED("59/m, burst: 1"));
     pass(SEC_NS);
     ck_assert_uint_gt(strlen(exported()), 10);
     ck_assert_uint_le(strlen(exported()), 14);
