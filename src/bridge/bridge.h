@@ -91,7 +91,7 @@ MUST_CHECK bool bridge_start_with_policies(
     struct bridge *bridge, struct policy *const *policies, struct now now);
 
 /*
- * Let nothing cross the link that `veto` rejects, and withdraw nothing (state/veto.h). NULL rejects all. The policy is
+ * Let nothing cross the link that `veto` rejects, and withdraw nothing (bridge/state/veto.h). NULL rejects all. The policy is
  * borrowed until bridge_remove_veto(). Both are called between two steps.
  */
 void bridge_add_veto(struct bridge *bridge, uint32_t link, const struct policy *veto);

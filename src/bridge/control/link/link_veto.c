@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link_veto.c - adding and removing the veto of a link (state/veto.h). */
+/* link_veto.c - adding and removing the veto of a link (bridge/state/veto.h). */
 #include "bridge/control/reactions.h"
 
 void

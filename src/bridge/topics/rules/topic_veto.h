@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* topic_veto.h - whether a publication is stopped by the veto of its link (state/veto.h). */
+/* topic_veto.h - whether a publication is stopped by the veto of its link (bridge/state/veto.h). */
 #ifndef BRIDGE_TOPICS_RULES_TOPIC_VETO_H
 #define BRIDGE_TOPICS_RULES_TOPIC_VETO_H
 
