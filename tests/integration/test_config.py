@@ -25,7 +25,7 @@ WRONG_NODES = (
     ("an unknown key, and the one that is missing", "node:\n  cluster_id: us\n  lisen: ws://127.0.0.1:9101\n",
      ["2:3: key 'listen' is missing in node; give it a URL such as ws://127.0.0.1:9101",
       "3:3: unknown key 'lisen' in node; did you mean 'listen'? (allowed: cluster_id, listen, advertise, seeds, "
-      "resources, tags, region, namespace, allowed_origins, tls)"]),
+      "resources, tags, region, namespace, allowed_origins, token_file, gossip_secret_file, tls)"]),
     ("a key given twice", NODE + "node: {cluster_id: eu}\n",
      ["2:1: key 'node' is given twice; it is already at FILE:1:1"]),
     ("a list for a mapping", "node: [us]\n", ["1:7: node must be a mapping, not a list"]),
