@@ -275,7 +275,8 @@ class Story:
             status, text = self.request(member, entry["method"], path, None if entry["method"] == "GET" else {}, TOKEN,
                                         accept="application/json")
             self.monitoring.see(f"{subject}: status", status)
-            self.monitoring.see_fields(subject, json.loads(text), MONITORING_NAMES)
+            if path != "/metrics/prometheus":
+                self.monitoring.see_fields(subject, json.loads(text), MONITORING_NAMES)
 
     def step_failing_probe_in_the_ledger(self):
         """The ledger needs some seconds of the probes' calls."""
