@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Two reference servers, joined by bridges or by the reference's own federation.
 
-    REFERENCE=… REFERENCE_PYTHON=… tests/bench/servers.py PROGRAMS rates|cpu|instructions|calls|memory|join|replicas|restart [--functions N] [--minutes M] [--rounds R]
+    REFERENCE_0_3=… REFERENCE_PYTHON=… tests/bench/servers.py PROGRAMS rates|cpu|instructions|calls|memory|join|replicas|restart [--functions N] [--minutes M] [--rounds R]
+
+tests/reference/README.md has the variables, and MPREG_VERSION chooses the version.
 """
 import argparse
 import concurrent.futures
@@ -12,7 +14,6 @@ import json
 import os
 import pathlib
 import re
-import shlex
 import statistics
 import subprocess
 import sys
@@ -20,7 +21,9 @@ import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+import dialects
 import mpreg
+from servers import reference_script
 from world import World, await_that, free_port, is_free
 
 SERVER = '''
@@ -37,13 +40,15 @@ def add(a: int, b: int = 1) -> int:
 async def wait(seconds):
     await asyncio.sleep(seconds)
     return seconds
+def text(size):
+    return "x" * size
 async def nest(depth):
     if depth == 0:
         return 0
     async with MPREGClientAPI(f"ws://127.0.0.1:{port}", full_log=False) as client:
         return await client.call(far + ".nest", depth - 1) + 1
 if count is not None:
-    for function in add, wait, nest:
+    for function in add, wait, text, nest:
         server.register_command(f"{own}.{function.__name__}", function, [])
     for number in range(count):
         server.register_command(f"{own}.f{number}", add, [])
@@ -58,6 +63,10 @@ for call in map(json.loads, sys.stdin):
     print(json.dumps({"id": call["id"], "result": call["args"][0]}), flush=True)
 """
 PATIENCE_SECONDS = 300
+# A name, the number of callers, and their call with its result.
+TRIVIAL = ("eu.add", 1, 2)
+WORKLOADS = (("a function of 20 ms", 16, ("eu.wait", 0.02, 0.02)), ("results of 100 kB", 8, ("eu.text", 100_000, "x" * 100_000)),
+             ("trivial calls", 8, TRIVIAL), ("trivial calls", 1, TRIVIAL))
 CALLGRIND = ("valgrind", "--tool=callgrind", "--instr-atstart=no")
 
 
@@ -66,8 +75,8 @@ class Server:
         self.port = port = free_port()
         self.folder = pathlib.Path(world.folder)
         self.url = f"ws://127.0.0.1:{port}"
-        environment = {**os.environ, "PYTHONPATH": os.environ["REFERENCE"], "LOGURU_DIAGNOSE": "NO"}
-        command = [*wrapper, *shlex.split(os.environ["REFERENCE_PYTHON"]), "-c", SERVER, json.dumps([own, far, port, peers, native, count])]
+        (*python, _), environment = reference_script("")
+        command = [*wrapper, *python, "-c", SERVER, json.dumps([own, far, port, peers, native, count])]
         self.popen = subprocess.Popen(command, env=environment, cwd=world.folder, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         world.helpers.append(self)
 
@@ -77,7 +86,7 @@ class Server:
 
     def call(self, function, *args):
         with mpreg.Client(self.url) as client:
-            return client.call(function, *args)
+            return client.call(dialects.built_in(function), *args)
 
     def await_knows(self, name):
         def probe():
@@ -146,30 +155,39 @@ def federation(native, count=0, wrapper=()):
         yield us
 
 
-def latencies(server, seconds=3):
-    times = [time.monotonic()]
-    with mpreg.Client(server.url) as client:
-        while times[-1] < times[0] + seconds:
-            assert client.call("eu.add", 1) == 2
-            times.append(time.monotonic())
-    return [after - before for before, after in itertools.pairwise(times)]
+def count_calls(us, pool, callers, call, seconds):
+    """Each caller has its own connection, and calls again when it has its result."""
+    function, argument, expected = call
+    end = time.monotonic() + seconds
+
+    def caller(_):
+        with mpreg.Client(us.url) as client:
+            for count in itertools.count(1):
+                assert client.call(function, argument) == expected
+                if time.monotonic() >= end:
+                    return count
+    return sum(pool.map(caller, range(callers)))
 
 
-def rates(_):
-    """Medians of rounds that alternate, so that other work on the machine hits both alike."""
-    with federation(False) as bridged, federation(True) as native, concurrent.futures.ThreadPoolExecutor(8) as pool:
-        rounds = [[(statistics.median(latencies(us)), sum(map(len, pool.map(latencies, [us] * 8))) / 3) for us in (bridged, native)]
-                  for _ in range(5)]
-    for index, name in enumerate(("bridged", "native")):
-        latency, rate = (statistics.median(each[index][column] for each in rounds) for column in (0, 1))
-        print(f"{name}: one caller {latency * 1000:.2f} ms, 8 callers {rate:.0f} calls/s")
+def rates(options):
+    """The ratio is taken within each pair of rounds, which follow each other, so that other work on the machine hits both alike."""
+    with federation(False) as bridged, federation(True) as native, concurrent.futures.ThreadPoolExecutor(16) as pool:
+        def rate(us, callers, call):
+            began = time.monotonic()
+            return count_calls(us, pool, callers, call, 1) / (time.monotonic() - began)
+        for name, callers, call in WORKLOADS:
+            _, *rounds = ([rate(us, callers, call) for us in (bridged, native)] for _ in range(1 + options.rounds))  # the first one opens the pool
+            ours, theirs = map(statistics.median, zip(*rounds))
+            low, median, high = statistics.quantiles((one / other for one, other in rounds), n=4)
+            print(f"{name}, {callers} callers: bridged {ours:.0f} calls/s, native {theirs:.0f}; ratio {median:.2f}, quartiles {low:.2f} and {high:.2f}; "
+                  f"load {os.getloadavg()[0]:.1f}")
 
 
 def cpu_per_call(us, pool, callers):
     """Microseconds of CPU time in the calling and in the called server."""
     servers = us, us.partner
     before = [server.cpu_seconds() for server in servers]
-    count = sum(map(len, pool.map(latencies, [us] * callers, [1] * callers)))
+    count = count_calls(us, pool, callers, TRIVIAL, 1)
     return [(server.cpu_seconds() - began) / count * 1e6 for server, began in zip(servers, before)]
 
 
@@ -213,18 +231,19 @@ def instructions(_):
 
 
 def calls(_):
+    """A call that calls back leaves the native connection stuck, so each has a federation of its own."""
     for native in False, True:
         with federation(native) as us, concurrent.futures.ThreadPoolExecutor(32) as pool:
             print("native" if native else "bridged")
-            print(f"  a call that calls back: {us.seconds('eu.nest', 1, 1):.3f} s")
             slow = pool.submit(us.call, "eu.wait", 25)
             time.sleep(1)
             print(f"  a call beside one of 25 s: {us.seconds('eu.add', 1, 2):.3f} s")
             slow.result()
             for count in 4, 32:
                 print(f"  {count} callers of 2 s: {max(pool.map(us.seconds, ['eu.wait'] * count, [2] * count, [2] * count)):.2f} s")
-        with federation(native) as us:
-            print(f"  8 deep, back and forth: {us.seconds('eu.nest', 8, 8):.3f} s")
+        for depth in 1, 8:
+            with federation(native) as us:
+                print(f"  a call that calls back, {depth} deep: {us.seconds('eu.nest', depth, depth):.3f} s")
 
 
 def memory(options):
