@@ -2,11 +2,11 @@
 """The production settings of MPREG 0.3. Drain and namespace policy also run on stand-ins; the rest needs REFERENCE_0_3."""
 import pathlib
 import subprocess
+import tomllib
 import unittest
 
 import dialects
 import pubsub
-import tomllib
 from servers import MONITORING_TOKEN, Server, ServerFederations, reference_script
 from test_cluster_secrets import add_keys, findings, write_secret
 from topic_world import count

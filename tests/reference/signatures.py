@@ -14,7 +14,11 @@ import struct
 import sys
 
 from mpreg.core.native_codec import dumps, loads
-from mpreg.fabric.gossip_signatures import SIGNATURE_KEY, sign_gossip_payload, verify_gossip_payload
+from mpreg.fabric.gossip_signatures import (
+    SIGNATURE_KEY,
+    sign_gossip_payload,
+    verify_gossip_payload,
+)
 
 # Last in the path: that folder has an mpreg.py of its own.
 sys.path.append(str(pathlib.Path(__file__).parent.parent / "integration"))
