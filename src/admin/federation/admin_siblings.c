@@ -407,8 +407,10 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
         admin->siblings.channel.on_blocks(
             admin, json_object_get(answer, "blocks"), admin_get_text(answer, "bridge"));
         copy_optional(sibling->entry, answer, "unshares");
-        (void)admin_unshares_merge(
-            admin, json_object_get(answer, "unshares"), admin_get_text(answer, "bridge"));
+        if (admin->siblings.channel.unshares != NULL) {
+            admin->siblings.channel.on_unshares(
+                admin, json_object_get(answer, "unshares"), admin_get_text(answer, "bridge"));
+        }
         copy_optional(sibling->entry, answer, "silences");
         admin_silences_merge(
             admin, json_object_get(answer, "silences"), admin_get_text(answer, "bridge"));

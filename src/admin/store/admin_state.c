@@ -100,6 +100,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
         now);
     audit_sources_attach(state);
     done = done && stored_policies_restore(state, settings, now) &&
+           stored_decisions_merge(state, settings, NULL) && stored_inbox_restore(state) &&
            stored_changes_restore(state, settings, now);
     if (done) {
         stored_events_restore(state);

@@ -199,6 +199,7 @@ MUST_CHECK bool stored_decisions_merge(
 /* Add a link to a stored set of links; `federation` "": any. false: no memory. */
 bool stored_add_link(json_t *links, const char *name, const char *federation);
 
+/* After all stored_decisions_merge(). */
 MUST_CHECK bool stored_changes_restore(
     struct admin_state *state, const json_t *settings, struct now now);
 

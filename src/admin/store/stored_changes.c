@@ -274,7 +274,6 @@ stored_changes_restore(struct admin_state *state, const json_t *settings, struct
     const json_t *value = NULL;
     void *next = NULL;
     state->awaited_alerts = json_incref(json_object_get(settings, "acknowledged_alerts"));
-    bool is_complete = stored_decisions_merge(state, settings, NULL) && stored_inbox_restore(state);
     json_t *disabled = json_deep_copy(state->absent_links);
     state->disabled_links = list_disabled(state);
     json_object_foreach_safe(state->absent_links, next, name, value)
@@ -293,7 +292,7 @@ stored_changes_restore(struct admin_state *state, const json_t *settings, struct
     ledger_store_read(&state->usage.ledger, json_object_get(settings, "ledger"), now);
     stored_members_restore(state, json_object_get(settings, "members"));
     json_decref(disabled);
-    return is_complete && !json_memory_has_failed();
+    return !json_memory_has_failed();
 }
 
 /* Alerts that have returned get their acknowledgement back. */

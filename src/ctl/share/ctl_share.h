@@ -80,6 +80,27 @@ share_has_obstacle(const struct sharing *sharing)
     return sharing->obstacle.text[0] != '\0';
 }
 
+/* ---- ctl_share_notes.c ---- */
+
+/* Note the first reason why the file cannot be edited, and return false. */
+bool share_note_obstacle(struct sharing *sharing, const char *format, ...) PRINTF(2);
+
+/* Note a warning. It is printed after the result, or before a question. */
+void share_warn(const struct sharing *sharing, const char *format, ...) PRINTF(2);
+void share_print_warnings(const struct sharing *sharing);
+
+/* Whether an item is a further section of the --transit before it. */
+bool share_item_continues(const struct sharing *sharing, size_t item);
+
+/* "export" or "import". */
+const char *share_direction(const struct policy_scope *scope);
+
+/* As on the command line: --export-topic 'orders.*' */
+struct reason share_option(const struct policy_scope *scope);
+
+/* Add the links of an answer of /v1/policy/differences, which may be NULL, to `effect`. */
+void share_effect_add(json_t *effect, const json_t *differences);
+
 /* ---- ctl_share_state.c ---- */
 
 /* Set `state`, from the running bridge or else from state_dir. */
@@ -118,13 +139,6 @@ void share_state_tell(struct sharing *sharing, json_t *sibling);
 
 /* ---- ctl_share_items.c ---- */
 
-/* Note the first reason why the file cannot be edited, and return false. */
-bool share_note_obstacle(struct sharing *sharing, const char *format, ...) PRINTF(2);
-
-/* Note a warning. It is printed after the result, or before a question. */
-void share_warn(const struct sharing *sharing, const char *format, ...) PRINTF(2);
-void share_print_warnings(const struct sharing *sharing);
-
 /* Set the items from the options. */
 void share_items_read(struct sharing *sharing);
 
@@ -135,17 +149,8 @@ void share_items_read(struct sharing *sharing);
  */
 void share_items_limit_to_undo(struct sharing *sharing);
 
-/* Whether an item is a further section of the --transit before it. */
-bool share_item_continues(const struct sharing *sharing, size_t item);
-
 /* Whether the edited policy accepts a part of the scope by a rule for transit. */
 bool share_passes_on(struct sharing *sharing, const struct policy_scope *scope);
-
-/* "export" or "import". */
-const char *share_direction(const struct policy_scope *scope);
-
-/* As on the command line: --export-topic 'orders.*' */
-struct reason share_option(const struct policy_scope *scope);
 
 /* Whether a rule with `merge` decided names of the scope before the edit. */
 bool share_is_merged(struct sharing *sharing, const struct policy_scope *scope);
@@ -185,6 +190,10 @@ void share_items_print(struct sharing *sharing);
 
 /* Set `files` and `before`, and begin the edit. */
 void share_files_load(struct sharing *sharing);
+
+/* The policy that a running bridge uses for a link, for policy_yaml_free(). NULL: it is unknown. */
+MUST_CHECK struct policy_yaml *share_fetch_policy(struct sharing *sharing, const struct ctl *bridge,
+    const char *link, const struct yaml_environment *environment);
 
 /* If the running bridge uses other texts than the files, put those in their place. Returns whether it has. */
 bool share_files_follow_bridge(struct sharing *sharing);
@@ -258,9 +267,6 @@ void share_warn_of_closed_link(const struct sharing *sharing);
 /* The names in an answer of /v1/policy/differences: [{link, kind, direction, change, name, as}]. */
 MUST_CHECK json_t *share_effect_list(const json_t *differences);
 
-/* Add the links of such an answer, which may be NULL, to `effect`. */
-void share_effect_add(json_t *effect, const json_t *differences);
-
 /* Print what the command has changed, and the present functions that share has not let cross. */
 void share_effect_print(struct sharing *sharing, const json_t *functions);
 
@@ -278,10 +284,6 @@ void share_siblings_send_files(const struct sharing *sharing, json_t *results, F
  * Appends {bridge, result, output} to `results`, and the details for people to `out`.
  */
 struct reason share_siblings_update(struct sharing *sharing, json_t *results, FILE *out);
-
-/* The policy that a running bridge uses for a link, for policy_yaml_free(). NULL: it is unknown. */
-MUST_CHECK struct policy_yaml *share_fetch_policy(struct sharing *sharing, const struct ctl *bridge,
-    const char *link, const struct yaml_environment *environment);
 
 /* ---- ctl_share_list.c, ctl_share.c ---- */
 

@@ -47,15 +47,6 @@ share_effect_list(const json_t *differences)
     return rows;
 }
 
-void
-share_effect_add(json_t *effect, const json_t *differences)
-{
-    if (json_object_size(differences) > 0) {
-        (void)json_object_update_missing_new(effect, json_pack("{s:[]}", "links"));
-        (void)json_array_extend(json_object_get(effect, "links"), ctl_at(differences, "links"));
-    }
-}
-
 static struct reason_escaped
 escaped(const json_t *row, const char *key)
 {

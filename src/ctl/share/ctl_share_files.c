@@ -8,6 +8,7 @@
 #include "admin/common/admin_json.h"
 #include "admin/common/policy_json.h"
 #include "base/decode.h"
+#include "ctl/common/ctl_http.h"
 #include "ctl/common/ctl_line_diff.h"
 #include "ctl/share/ctl_share.h"
 #include "host/loop/log_sink.h"
@@ -89,6 +90,24 @@ share_files_load(struct sharing *sharing)
             policy_yaml_load_sent(&empty, &yaml_process_environment, &sharing->mem, &errors));
     }
     yaml_errors_destroy(&errors);
+}
+
+struct policy_yaml *
+share_fetch_policy(struct sharing *sharing, const struct ctl *bridge, const char *link,
+    const struct yaml_environment *environment)
+{
+    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+    struct yaml_errors errors;
+    json_t *answer = ctl_get(bridge, "/v1/policy/source", ctl_path("link=%s", link).text);
+    const struct policy_yaml_sent sent =
+        policy_source_json_read(ctl_at(answer, "source"), link, parts);
+    yaml_errors_init(&errors);
+    struct policy_yaml *loaded =
+        sent.text.size == 0 ? NULL
+                            : policy_yaml_load_sent(&sent, environment, &sharing->mem, &errors);
+    yaml_errors_destroy(&errors);
+    json_decref(answer);
+    return loaded;
 }
 
 bool

@@ -2,7 +2,6 @@
 /* ctl_share_siblings.c - whether the siblings have the change, and bringing it to them. */
 #include <inttypes.h>
 
-#include "admin/common/policy_json.h"
 #include "base/shell_quote.h"
 #include "ctl/backup/ctl_in_use.h"
 #include "ctl/backup/ctl_sync.h"
@@ -18,24 +17,6 @@ enum standing {
     SIBLING_OPAQUE,  /* it has other rules, with variables, or hidden as before 0.8.0 */
     SIBLING_AWAY,
 };
-
-struct policy_yaml *
-share_fetch_policy(struct sharing *sharing, const struct ctl *bridge, const char *link,
-    const struct yaml_environment *environment)
-{
-    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
-    struct yaml_errors errors;
-    json_t *answer = ctl_get(bridge, "/v1/policy/source", ctl_path("link=%s", link).text);
-    const struct policy_yaml_sent sent =
-        policy_source_json_read(ctl_at(answer, "source"), link, parts);
-    yaml_errors_init(&errors);
-    struct policy_yaml *loaded =
-        sent.text.size == 0 ? NULL
-                            : policy_yaml_load_sent(&sent, environment, &sharing->mem, &errors);
-    yaml_errors_destroy(&errors);
-    json_decref(answer);
-    return loaded;
-}
 
 /* A yaml_lookup that sets a flag, since a sibling's variables may have other values than ours. */
 static const char *
