@@ -343,7 +343,7 @@ TEST(unknown_pages_name_the_known_ones)
     ask("/v1/status/", "");
     json_t *json = answer(404);
     ck_assert_str_eq(text_at(json, "pages.0"), "/healthz");
-    ck_assert_uint_eq(json_array_size(at(json, "pages")), 50);
+    ck_assert_uint_eq(json_array_size(at(json, "pages")), 53);
     json_decref(json);
 }
 
