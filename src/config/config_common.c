@@ -382,8 +382,9 @@ read_secret(const struct yaml_node *node, const char *key, const char *folder,
     struct yaml_errors *errors, struct config_secret *secret)
 {
     char text[CONFIG_TOKEN_SIZE_MAX + 1];
+    const size_t errors_before = errors->error_count;
     config_resolve_file(node, key, folder, errors, &secret->file);
-    if (secret->file == NULL || access(secret->file, R_OK) != 0) {
+    if (secret->file == NULL || errors->error_count > errors_before) {
         return;
     }
     config_warn_of_readers(node, key, secret->file, errors);

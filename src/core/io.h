@@ -152,6 +152,7 @@ struct action {
     bool tell_drained; /* ACTION_SEND on a link: EVENT_DRAINED follows when it has left */
     /* ACTION_CLOSE on PORT_CLUSTER: messages still come until the peer has seen the close */
     bool keep_reading;
+    bool withholds_token; /* ACTION_DIAL on PORT_CLUSTER */
     uint16_t code;
     uint32_t worker; /* ACTION_EXECUTE: index of the worker in the configuration */
     uint32_t mss;    /* ACTION_DIAL on PORT_LINK: the largest TCP segment; 0: no limit */

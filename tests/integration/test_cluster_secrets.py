@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cluster's token and gossip secret, between our own programs. test_servers_settings.py has them beside MPREG servers."""
 import os
+import socket
 import zipfile
 
 import mpreg
@@ -122,6 +123,27 @@ class SecretsTest(SharedTest):
         for text in (*texts, *(process.text() for process in world.processes), world.ctl("--config", bridge.config_file, "doctor").stdout):
             self.assertNotIn(TOKEN, text)
             self.assertNotIn(SECRET[:17], text)
+
+    def test_the_token_goes_in_clear_text_only_beside_a_seed_without_tls(self):
+        world = self.world
+        for scheme in ("ws", "wss"):
+            with self.subTest(scheme), socket.create_server(("127.0.0.1", 0)) as member:
+                node = world.node(f"seeded-by-{scheme}", "us", free_port(), [f"{scheme}://127.0.0.1:{free_port()}"])
+                add_keys(node, "  token_file: us.token\n  tls: {ca_file: ca.pem, cert_file: us-1.pem, key_file: us-1.key}\n  seeds:").start().await_fact("node.ready")
+                self.addCleanup(node.stop)
+                connection = ws.connect(node.url)
+                self.addCleanup(connection.close)
+                connection.send(mpreg.status(f"ws://127.0.0.1:{member.getsockname()[1]}", "us", "member"))
+                member.settimeout(60)
+                with member.accept()[0] as dial:
+                    self.assertEqual(TOKEN.encode() in dial.recv(4096), scheme == "ws")
+
+    def test_init_does_not_write_over_a_secret_that_it_is_given(self):
+        world = self.world
+        os.mkdir(world.path("af"))
+        token = world.write("af/token", TOKEN)
+        self.assertEqual(world.ctl("init", "--federation", "af", "--out", world.path("af"), "--force", "--cluster-token-file", token).returncode, 1)
+        self.assertEqual(os.listdir(world.path("af")), ["token"])
 
     def test_init_names_both_files_and_refuses_one_without_a_secret(self):
         world = self.world

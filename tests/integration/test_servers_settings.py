@@ -90,6 +90,17 @@ class DrainTest(SettingsCase):
         await_that("it is used again", lambda: world.eu.call("us.where") == drained.name)
         self.assertEqual(world.near.facts("breaker.opened"), [])
 
+    def test_the_call_that_meets_the_drain_of_the_only_server_waits(self):
+        world = self.open(monitored())
+        server, = world.servers
+        world.await_calls()
+        server.drain()
+        with world.eu.client() as client:
+            waiting = client.begin([{"name": "r", "fun": "us.where", "args": []}])
+            world.near.await_fact("peer.drained")
+            server.drain(False)
+            self.assertEqual(client.finish(waiting)["r"], {"r": server.name})
+
     def test_publications_wait_for_the_only_server_and_a_refusal_confirms_nothing(self):
         world = self.open(monitored())
         server, = world.servers
@@ -177,6 +188,14 @@ class RealSettingsTest(SettingsCase):
         write_secret(world, "secret", "right")
         world.await_calls()
         await_that("us calls eu", lambda: world.ctl("--config", world.near.config_file, "call", "eu.same", "7").returncode == 0, 60)
+
+    def test_doctor_names_a_node_without_the_token_that_the_server_has_dialed(self):
+        world = self.open({"settings": {"rpc_auth_token": "right"}}, keys="token_file", secret="right")
+        node = world.node("open", "us", free_port(), [world.servers[0].url, world.near.url]).start()
+        await_that("the server has dialed the node", lambda: node.knows("job.where") and node.call("job.where") == world.servers[0].name, 120)
+        done = world.ctl("--config", node.config_file, "doctor")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("node.token_file", done.stdout)
 
     def test_mpreg_accepts_the_signature_of_drawn_messages(self):
         world = World()

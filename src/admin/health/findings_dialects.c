@@ -50,10 +50,14 @@ check_denial(struct admin_bridge *admin, uint32_t link)
     }
     const struct span name = bridge_link_stats(admin->bridge, link).name;
     struct reason cause;
-    reason_set(&cause,
-        "link %.*s: our import rule '%s' passes %s, but the namespace policy of the server %.*s "
-        "drops it",
-        SPAN_ARGS(name), reason_escape(peer_text_span(&denial->rule_id)).text,
+    reason_set(&cause, "link %.*s: ", SPAN_ARGS(name));
+    if (denial->rule_id.size > 0) {
+        reason_add(&cause, "our import rule '%s' passes",
+            reason_escape(peer_text_span(&denial->rule_id)).text);
+    } else {
+        reason_add(&cause, "a reply comes for");
+    }
+    reason_add(&cause, " %s, but the namespace policy of the server %.*s drops it",
         reason_escape(peer_text_span(&denial->topic)).text,
         SPAN_ARGS(peer_text_span(&denial->server)));
     if (rule.size > 0) {

@@ -56,7 +56,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("compare the clocks of both hosts, then check the member's namespace policy and function ids"),
         OUTAGE, ALERT("cluster", "critical", 30) },
     [FINDING_GOSSIP_SECRET_DIFFERS] = { "gossip-secret-differs", "ports", FINDING_BRIDGE_FAILS, SETTINGS, PARTY_CLUSTER, HARM_CLUSTER,
-        REMEDY("set cluster.gossip_secret_file to a file with the servers' fabric_gossip_hmac_secret; all members need the same secret, or none"),
+        REMEDY("give all members the same secret, or none: cluster.gossip_secret_file, and the servers' fabric_gossip_hmac_secret"),
         OUTAGE, ALERT("cluster", "critical", 30) },
     [FINDING_SERVER_NOT_DIALED] = { "server-not-dialed", "ports", FINDING_BRIDGE_FAILS, CLUSTER, PARTY_CLUSTER, HARM_CLUSTER,
         REMEDY("open the server's port for this bridge in the firewalls"),

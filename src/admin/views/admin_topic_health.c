@@ -258,7 +258,7 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
                              "(docs/concepts/topics.md)"),
         [TOPIC_QUEUE_FULL] = slow,
         [TOPIC_EXPIRED] = slow,
-        [TOPIC_NODE_DOWN] = ("mpregctl status shows which node is not connected; for a kept "
+        [TOPIC_NODE_DOWN] = ("mpregctl doctor names the server or node; for a kept "
                              "topic, the importing side has to start its subscriber"),
         [TOPIC_INVALID] = "correct the publisher; the log names the topic (topic.dropped)",
         [TOPIC_LATE_REPLY] = "reply within 60 s, and at most 64 times",

@@ -42,7 +42,7 @@ explain_closed(const struct bridge *bridge, const struct call *call, const struc
     const char *text = DECISION_TEXT_LINK_DOWN;
     if (hop->kind == CALL_AT_NODE) {
         code = CALL_REMOTE_FAILED;
-        text = "the node that serves it is not connected to the partner's bridge";
+        text = "the node that serves it is not connected to the partner's bridge, or is drained";
     } else if (call->origin == CALL_FROM_LINK && hop->import == NULL) {
         code = CALL_NOT_FOUND;
         text = hop->exported == NULL ? "the function was withdrawn"

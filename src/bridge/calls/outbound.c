@@ -647,8 +647,9 @@ send_to_node(
     note_served_as(call, entry->identity);
     call->out.runs_on =
         call_caller(call)->limit != NULL && !member_runs_exactly(bridge->member, key.node_id);
-    if (hop->exported->merge || entry->in_name.next != entry->in_name.prev) {
-        (void)call_table_copy(&bridge->calls, call); /* for another node */
+    if (hop->exported->merge || entry->in_name.next != entry->in_name.prev ||
+        (member_has_servers(bridge->member) && !member_runs_exactly(bridge->member, key.node_id))) {
+        (void)call_table_copy(&bridge->calls, call); /* for another node, or the end of a drain */
     }
     call->out.provider_totals = breakers_note_call(
         bridge->breakers, call_node_breaker(call, entry->node->number), bridge->now.mono);

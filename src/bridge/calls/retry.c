@@ -357,6 +357,12 @@ take_refusal(struct bridge *bridge, struct call *call, struct span body)
         dispatch_call(bridge, call);
         return;
     }
+    if (span_is(body, MEMBER_ERROR_DRAINED) && call->copy != NULL && !call_caller(call)->is_gone) {
+        call->round.count--; /* the call may wait for that server */
+        outbound_leave(bridge, call, false);
+        dispatch_call(bridge, call);
+        return;
+    }
     error.is_provider_busy = overloaded && call->state != CALL_AT_SIBLING;
     if (call->state == CALL_AT_SIBLING) {
         /* The sibling knows whether the function, a link or a bridge is overloaded. */

@@ -3,6 +3,7 @@
 #include "core/member/member_state.h"
 
 #include "base/ascii.h"
+#include "core/wire/node_url.h"
 
 struct conn_id
 member_connection(const struct member *member, const struct roster_node *node)
@@ -64,6 +65,17 @@ member_send(struct member *member, struct conn_id conn)
     }
 }
 
+/* A server with TLS has an id of ws:// all the same. Where all seeds have TLS, the token must not go there in clear text. */
+static bool
+withholds_token(const struct member *member, struct span url)
+{
+    bool has_plain_seed = list_empty(&member->seeds);
+    LIST_EACH (const struct seed, seed, &member->seeds, link) {
+        has_plain_seed |= !node_url_is_secure(peer_text_span(&seed->url));
+    }
+    return !has_plain_seed && !node_url_is_secure(url);
+}
+
 struct action *
 member_dial(struct member *member, struct span url, uint64_t timeout_ns)
 {
@@ -74,6 +86,7 @@ member_dial(struct member *member, struct span url, uint64_t timeout_ns)
         dial->ticket = member->next_ticket++;
         dial->timeout_ns = timeout_ns;
         dial->address = address;
+        dial->withholds_token = withholds_token(member, url);
     }
     return dial;
 }

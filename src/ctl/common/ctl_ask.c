@@ -161,7 +161,8 @@ ctl_ask_any(struct ctl_ask *ask, struct client_question question, struct buf *an
         enum client_result result = client_ask(&question, answer, &ask->reason);
         ask->is_turned_away = strcmp(ask->reason.text, MEMBER_DIAL_TURNED_AWAY) == 0;
         if (ask->is_turned_away) {
-            reason_add(&ask->reason, "; see --cluster-token-file");
+            reason_add(&ask->reason,
+                "; see --cluster-token-file, or check that the file of token_file can be read");
         }
         if (result != CLIENT_NOT_CONNECTED) {
             return result;

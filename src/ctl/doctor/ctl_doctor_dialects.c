@@ -50,6 +50,10 @@ doctor_check_namespace(struct doctor *doctor, const struct value_url *server)
     if (namespace.size > 0 && span_is(span_after(name, namespace.size + 1), ABSENT_NAME)) {
         compare_namespace(doctor, server, namespace);
     }
+    /* A server that has dialed a node is joined all the same, and the node's clients would call past its token. */
+    if (ask.is_turned_away) {
+        doctor_report_turned_away(doctor, server->text);
+    }
     json_decref(details);
     ctl_ask_destroy(&ask);
 }
@@ -69,9 +73,8 @@ check_settings_beside_node(struct doctor *doctor, const json_t *member, const ch
     for (enum gossip_signature i = GOSSIP_SIGNATURE_UNEXPECTED; i < GOSSIP_SIGNATURE_COUNT; i++) {
         if (ctl_is(member, "gossip_signature", gossip_signature_name(i))) {
             doctor_find(doctor, DOCTOR_FAULT,
-                "set node.gossip_secret_file to a file with the servers' "
-                "fabric_gossip_hmac_secret; "
-                "all members need the same secret, or none",
+                "give all members the same secret, or none: node.gossip_secret_file, and the "
+                "servers' fabric_gossip_hmac_secret",
                 "the member %s %s", url, gossip_signature_text(i));
         }
     }

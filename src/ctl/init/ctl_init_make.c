@@ -113,12 +113,28 @@ name_files(struct making *making)
     return strlen(folder) < FOLDER_SIZE_MAX;
 }
 
+static bool
+is_same_file(const char *path, const char *other)
+{
+    struct stat a;
+    struct stat b;
+    return other != NULL && stat(path, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev &&
+           a.st_ino == b.st_ino;
+}
+
 /* false: reported. */
 static bool
 look_at_names(struct making *making)
 {
     for (int file = 0; file < FILE_COUNT; file++) {
         struct stat status;
+        const char *path = making->files[file].text;
+        if (is_same_file(path, making->init->cluster_token_file) ||
+            is_same_file(path, making->init->gossip_secret_file)) {
+            return ctl_refuse(making->ctl,
+                "init writes a file of its own to '%s'; give the servers' secret another name",
+                path);
+        }
         making->replaces |=
             is_made(making->init, (enum file)file) && lstat(making->files[file].text, &status) == 0;
         if (making->replaces && !making->init->force) {

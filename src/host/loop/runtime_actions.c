@@ -59,7 +59,10 @@ dial_cluster(struct runtime *runtime, struct runtime_dial *dial, const struct ac
 {
     bool secure = ascii_starts_with_any_case(action->address, SPAN("wss://"));
     const struct ws_dial_config config = {
-        .after = action->after, .timeout_ns = action->timeout_ns, .user = dial
+        .after = action->after,
+        .timeout_ns = action->timeout_ns,
+        .withholds_token = action->withholds_token,
+        .user = dial,
     };
     return runtime_dial_url(
                secure ? runtime->tls_dialer : runtime->dialer, action->address, config) != NULL;

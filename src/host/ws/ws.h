@@ -163,8 +163,9 @@ struct ws_dial_config {
     const char *path; /* NULL: "/" */
     /* Unless .data is NULL: try the addresses in the order of their ws_conn_peer() texts, beginning after this one and wrapping around. */
     struct span after;
-    uint64_t timeout_ns; /* for all of it: name, connection, TLS, upgrade. 0: 8 s */
-    void *user;          /* for on_refused, and the connection's first ws_conn_user() */
+    uint64_t timeout_ns;  /* for all of it: name, connection, TLS, upgrade. 0: 8 s */
+    bool withholds_token; /* of the dialer */
+    void *user;           /* for on_refused, and the connection's first ws_conn_user() */
 };
 
 /* What passed since the host was created. */

@@ -323,6 +323,7 @@ ws_dial(struct ws_dialer *dialer, const struct ws_dial_config *config)
     dial->turn = host->dial_turn;
     dial->port = config->port;
     dial->user = config->user;
+    dial->withholds_token = config->withholds_token;
     dial->rotates = config->after.data != NULL;
     if (dial->rotates) {
         (void)snprintf(dial->after, sizeof(dial->after), "%.*s", SPAN_ARGS(config->after));

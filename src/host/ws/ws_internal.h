@@ -158,7 +158,8 @@ struct ws_dial {
     char addresses[WS_ADDRESSES_MAX][ADDRESS_TEXT_SIZE]; /* numeric */
     size_t address_count;
     size_t address_index; /* the next to try */
-    bool rotates;         /* ws_dial_config.after */
+    bool withholds_token;
+    bool rotates; /* ws_dial_config.after */
     char after[ADDRESS_TEXT_SIZE];
     uint16_t port;
     void *user;

@@ -142,7 +142,7 @@ ws_upgrade_ask(struct ws_conn *conn)
     ws_queue_open(conn);
     ws_handshake_begin_request(&conn->out, address_join(dial->host_name, dial->port).text,
         dial->path, &conn->door->host->mask_keys, conn->accept);
-    if (token_of(conn).size > 0) {
+    if (token_of(conn).size > 0 && !dial->withholds_token) {
         buf_add_text(&conn->out, "Authorization: Bearer ");
         buf_add(&conn->out, token_of(conn));
         buf_add_text(&conn->out, "\r\n");

@@ -92,7 +92,8 @@ expect_error(uint32_t count, uint64_t call_id, enum call_code code, const char *
     ck_assert_uint_eq(link_stats().counters.from_link.in_flight, 0);
 }
 
-#define NOT_CONNECTED "the node that serves it is not connected to the partner's bridge"
+#define NOT_CONNECTED                                                                              \
+    "the node that serves it is not connected to the partner's bridge, or is drained"
 
 static void
 expect_held(uint64_t in_flight)

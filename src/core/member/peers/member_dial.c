@@ -232,7 +232,7 @@ fail_seed(struct member *member, struct seed *seed, enum dial_end end, struct sp
     if (member_seed_is_missing(member, seed) && seed_becomes_overdue(seed, member->now->mono)) {
         LOG_WARN(member->log, "seed.unreachable", LOG_SPAN("seed", peer_text_span(&seed->url)),
             LOG_SPAN("reason", peer_text_span(&seed->dialer.error)),
-            LOG_TEXT("advice", "check the URL in seeds; it is dialed again until it answers"));
+            LOG_TEXT("advice", "see mpregctl doctor; the seed is dialed again until it answers"));
     }
 }
 
