@@ -275,7 +275,7 @@ class Story:
             status, text = self.request(member, entry["method"], path, None if entry["method"] == "GET" else {}, TOKEN,
                                         accept="application/json")
             self.monitoring.see(f"{subject}: status", status)
-            if path != "/metrics/prometheus":
+            if path not in ("/live", "/ready", "/metrics/prometheus"):  # these are text
                 self.monitoring.see_fields(subject, json.loads(text), MONITORING_NAMES)
 
     def step_failing_probe_in_the_ledger(self):
