@@ -77,16 +77,21 @@ use_cluster_secret(struct daemon_tokens *tokens, enum daemon_secret which, const
 }
 
 static void
+log_secret_refusal(const struct daemon_tokens *tokens, enum daemon_secret which)
+{
+    LOG_WARN(tokens->admin->log, "cluster.secret_refused", LOG_TEXT("file", tokens->files[which]),
+        LOG_TEXT("reason", "it is unreadable, or has not one line of 1 to 512 bytes"),
+        LOG_TEXT("advice", "the previous secret stays in use"));
+}
+
+static void
 replace_secrets(struct daemon_tokens *tokens)
 {
     for (enum daemon_secret i = 0; i < DAEMON_FIRST_ADMIN_TOKEN; i++) {
         if (tokens->reads[i].is_valid) {
             use_cluster_secret(tokens, i, tokens->reads[i].text);
         } else if (tokens->files[i][0] != '\0') {
-            LOG_WARN(tokens->admin->log, "cluster.secret_refused",
-                LOG_TEXT("file", tokens->files[i]),
-                LOG_TEXT("reason", "it is unreadable, or has not one line of 1 to 512 bytes"),
-                LOG_TEXT("advice", "the previous secret stays in use"));
+            log_secret_refusal(tokens, i);
         }
     }
     replace_admin_tokens(tokens);

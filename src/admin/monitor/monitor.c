@@ -231,7 +231,8 @@ answer(struct monitor *monitor, const struct http_request *request, struct arena
     if (!take_view(monitor, arena, &page, &view) || (entry->needs_graph && !make_graph(&page))) {
         return (struct monitor_refusal){ 500, "no memory for the answer" };
     }
-    if (item.size > 0 && (page.cluster = monitor_clusters_find(&page.clusters, item)) == NULL) {
+    page.cluster = item.size > 0 ? monitor_clusters_find(&page.clusters, item) : NULL;
+    if (item.size > 0 && page.cluster == NULL) {
         return (struct monitor_refusal){ 404, "there is no such cluster; see /health/clusters" };
     }
     page.subject = entry->subject;

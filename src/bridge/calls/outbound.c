@@ -581,10 +581,11 @@ set_caller_keyword(struct bridge *bridge, struct call *call, const struct catalo
         return false;
     }
     const struct link_call *message = &call->request->message;
-    switch (caller_parameter_is_tagged(entry->facts->caller)
-                ? caller_append(kwargs, &message->path, &bridge->arena)
-                : caller_check_absent(
-                      message->args, *kwargs, entry->facts->caller_position, &bridge->mem)) {
+    const enum caller_result result = caller_parameter_is_tagged(entry->facts->caller)
+                                          ? caller_append(kwargs, &message->path, &bridge->arena)
+                                          : caller_check_absent(message->args, *kwargs,
+                                                entry->facts->caller_position, &bridge->mem);
+    switch (result) {
     case CALLER_OK:
         return true;
     case CALLER_GIVEN:

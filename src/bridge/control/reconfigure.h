@@ -40,7 +40,7 @@ void bridge_use_overlays(struct bridge *bridge, struct overlay_source source);
 MUST_CHECK bool bridge_reconfigure(struct bridge *bridge, const struct bridge_config *config);
 
 /* No link has this index, and nothing is left of one that had it. Also true of an index that was never used. */
-bool bridge_index_is_free(const struct bridge *bridge, uint32_t link);
+bool bridge_index_is_free(const struct bridge *bridge, uint32_t index);
 
 /* In each step, for links that come or go; whether one does. */
 void reconfigure_step(struct bridge *bridge);
