@@ -2,7 +2,7 @@
 /*
  * faulty_disk.c - preloaded into a bridge: writes below the folder MPREG_FAULTY_DISK fail or hang while a file exists that has
  * the folder's name and the suffix .full, .readonly or .slow. With .nfs, the folder seems to be on NFS. With .sync, each sync takes 5 ms more.
- * With .tight, it seems to have no free space, although writes succeed.
+ * With .slow, listing a folder hangs too. With .tight, it seems to have no free space, although writes succeed.
  */
 #include <errno.h>
 #include <limits.h>
@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/statvfs.h>
@@ -74,6 +75,19 @@ faulty_open(const char *path, int flags, mode_t mode)
         return -1;
     }
     return (int)syscall(SYS_openat, AT_FDCWD, path, flags, mode);
+}
+
+DIR *faulty_opendir(const char *path) __asm__("opendir");
+
+DIR *
+faulty_opendir(const char *path)
+{
+    char real[PATH_MAX];
+    while (realpath(path, real) != NULL && has_fault(real, "slow")) {
+        (void)usleep(10000);
+    }
+    int descriptor = (int)syscall(SYS_openat, AT_FDCWD, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return descriptor < 0 ? NULL : fdopendir(descriptor);
 }
 
 int faulty_statvfs(const char *path, struct statvfs *status) __asm__("statvfs");

@@ -317,6 +317,7 @@ admin_state_stop(struct admin_bridge *admin)
     json_decref(state->absent_links);
     json_decref(state->blocks);
     json_decref(state->unshares);
+    json_decref(state->inbox.files);
     json_decref(state->saved_files);
     json_decref(state->guarded_files);
     json_decref(state->acknowledged);

@@ -53,8 +53,14 @@ struct admin_state {
     json_t *disabled_links; /* {name: {federation: true}}; {name: true} is for any federation */
     /* Blocked links that are not configured. A block must outlast the absence of its link, as when peers_dir was not mounted. */
     json_t *absent_links;
-    json_t *blocks;       /* the setting "partner_blocks" */
-    json_t *unshares;     /* admin_unshares.set at the last scan */
+    json_t *blocks;   /* the setting "partner_blocks" */
+    json_t *unshares; /* admin_unshares.set at the last scan */
+    struct {
+        json_t *files; /* as inbox_read() has last returned them */
+        bool is_busy;  /* a thread has all of these */
+        bool is_merged;
+        bool is_stored; /* and so they can be deleted */
+    } inbox;
     json_t *acknowledged; /* {"RULE:SUBJECT": time} */
     json_t
         *awaited_alerts; /* those of them from before the start whose alert has not returned yet */
