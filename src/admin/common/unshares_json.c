@@ -220,7 +220,17 @@ add_exception(json_t *unshare, const char *pattern, json_t *by)
         json_object_get(unshare, "except"), json_pack("{s:O}", pattern, by));
 }
 
-/* Ties go by id, so that all siblings drop the same one. */
+/* Siblings that have both lifted an unshare keep the same end, which is the later one. */
+static bool
+is_later_end(const json_t *end, const json_t *other)
+{
+    const int order = strcmp(admin_get_text(end, "at"), admin_get_text(other, "at"));
+    return other == NULL || (order != 0 ? order
+                                        : strcmp(admin_get_text(end, "author"),
+                                              admin_get_text(other, "author"))) > 0;
+}
+
+/* The one that was lifted first. Ties go by id, so that all siblings drop the same one. */
 static void
 drop_oldest_lifted(json_t *set)
 {
@@ -229,7 +239,7 @@ drop_oldest_lifted(json_t *set)
     const char *oldest_at = NULL;
     UNSHARES_EACH (set, partner, unshares) {
         UNSHARES_EACH (unshares, id, unshare) {
-            const char *at = admin_get_text(unshare, "at");
+            const char *at = admin_get_text(json_object_get(unshare, "lifted"), "at");
             int order = oldest_id == NULL ? -1 : strcmp(at, oldest_at);
             if (unshare_is_lifted(unshare) && (order == 0 ? strcmp(id, oldest_id) : order) < 0) {
                 oldest_partner = partner;
@@ -254,7 +264,8 @@ unshares_merge(const json_t *set, const json_t *other)
                 continue;
             }
             json_t *ours = enter(merged, partner, id, theirs);
-            if (unshare_is_lifted(theirs) && !unshare_is_lifted(ours)) {
+            if (unshare_is_lifted(theirs) &&
+                is_later_end(json_object_get(theirs, "lifted"), json_object_get(ours, "lifted"))) {
                 (void)json_object_set(ours, "lifted", json_object_get(theirs, "lifted"));
             }
             UNSHARES_EACH (json_object_get(theirs, "except"), pattern, by) {
@@ -278,7 +289,7 @@ unshares_add(
     UNSHARES_EACH (json_object_get(command->set, command->partner), earlier, unshare) {
         if (!unshare_is_lifted(unshare) && unshare_has_scope(unshare, scope)) {
             (void)json_object_set_new(enter(command->change, command->partner, earlier, unshare),
-                "lifted", json_object());
+                "lifted", json_pack("{s:o}", "at", admin_time(command->at)));
         }
     }
     json_t *unshare =
@@ -303,6 +314,7 @@ unshares_lift(const struct unshares_command *command, const struct policy_scope 
         }
         bool is_same = unshare_has_scope(unshare, scope);
         bool is_repeated =
+            !unshare_is_lifted(unshare) &&
             json_object_get(json_object_get(unshare, "except"), scope->pattern) != NULL;
         bool lifts = !unshare_is_lifted(unshare) && (is_same || !is_repeated);
         has_one |= lifts || is_same || is_repeated;
@@ -331,6 +343,27 @@ add_news(json_t *list, const char *partner, const char *verb, struct policy_scop
                   admin_text(admin_get_span(by, "author")), "text", admin_string(text.text)));
 }
 
+/* `known` is the earlier form of the unshare, or NULL. */
+static void
+add_news_of(json_t *list, const char *partner, const json_t *known, const json_t *unshare)
+{
+    const json_t *lifted = json_object_get(unshare, "lifted");
+    struct policy_scope scope = unshare_scope(unshare);
+    if (known == NULL && lifted == NULL) {
+        add_news(list, partner, "unshared", scope, unshare);
+    }
+    /* An unshare that a newer one has replaced has ended without an author. */
+    if (known != NULL && !unshare_is_lifted(known) && json_object_get(lifted, "author") != NULL) {
+        add_news(list, partner, "shared again", scope, lifted);
+    }
+    UNSHARES_EACH (lifted == NULL ? json_object_get(unshare, "except") : NULL, part, by) {
+        scope.pattern = part;
+        if (json_object_get(json_object_get(known, "except"), part) == NULL) {
+            add_news(list, partner, "shared again", scope, by);
+        }
+    }
+}
+
 json_t *
 unshares_list_news(const json_t *before, const json_t *after)
 {
@@ -338,21 +371,7 @@ unshares_list_news(const json_t *before, const json_t *after)
     UNSHARES_EACH (after, partner, unshares) {
         UNSHARES_EACH (unshares, id, unshare) {
             const json_t *known = json_object_get(json_object_get(before, partner), id);
-            const json_t *lifted = json_object_get(unshare, "lifted");
-            struct policy_scope scope = unshare_scope(unshare);
-            if (known == NULL && lifted == NULL) {
-                add_news(list, partner, "unshared", scope, unshare);
-            }
-            /* An unshare that a newer one has replaced has ended without an author. */
-            if (known != NULL && !unshare_is_lifted(known) && json_object_size(lifted) > 0) {
-                add_news(list, partner, "shared again", scope, lifted);
-            }
-            UNSHARES_EACH (lifted == NULL ? json_object_get(unshare, "except") : NULL, part, by) {
-                scope.pattern = part;
-                if (json_object_get(json_object_get(known, "except"), part) == NULL) {
-                    add_news(list, partner, "shared again", scope, by);
-                }
-            }
+            add_news_of(list, partner, known, unshare);
         }
     }
     return list;

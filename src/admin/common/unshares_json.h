@@ -21,7 +21,7 @@
 
 /* Unshares that hold at one time. Each sibling gets the whole set in every round. */
 #define UNSHARES_MAX 512u
-/* Lifted ones that are kept, the newest first. A dropped one that an old backup or file still has holds again. */
+/* Lifted ones that are kept, those lifted last. A dropped one that an old backup or file still has holds again. */
 #define UNSHARES_LIFTED_MAX 512u
 
 /* The key after `key`, or with NULL the first. NULL: there is none, or `object` is no object. */

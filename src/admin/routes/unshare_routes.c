@@ -130,8 +130,11 @@ check_change(const struct admin_bridge *admin, const struct admin_call *call, co
             "too many unshares hold; first reject some of their names in the policy and share "
             "them, "
             "or block the partner");
-    } else if ((preview = preview_set(admin, merged)) == NULL) {
-        (void)admin_reply_error(call->response, 500, "no memory");
+    } else {
+        preview = preview_set(admin, merged);
+        if (preview == NULL) {
+            (void)admin_reply_error(call->response, 500, "no memory");
+        }
     }
     json_decref(merged);
     return preview;

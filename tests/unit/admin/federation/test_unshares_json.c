@@ -178,6 +178,27 @@ TEST(only_the_oldest_lifted_unshares_are_dropped)
     json_decref(set);
 }
 
+TEST(an_old_unshare_that_was_just_lifted_stays_known)
+{
+    json_t *old = stop(NULL, "b.get", 1);
+    json_t *set = json_deep_copy(old);
+    json_t *unshares = json_object_get(set, "eu");
+    json_t *first = json_object_iter_value(json_object_iter(unshares));
+    json_t *model = json_deep_copy(first);
+    (void)json_object_update_new(
+        model, json_pack("{s:s,s:{s:s}}", "at", "2001", "lifted", "at", "2002"));
+    (void)json_object_set_new(first, "lifted", json_pack("{s:s}", "at", "2003"));
+    for (uint64_t i = 0; i < UNSHARES_LIFTED_MAX; i++) {
+        const struct policy_scope scope = { .pattern = "x" };
+        (void)json_object_set(unshares, policy_edit_name_unshare(&scope, i << 16).text, model);
+    }
+    set = merge(merge(set, NULL), old);
+    ck_assert(crosses(set, "b.get"));
+    json_decref(model);
+    json_decref(old);
+    json_decref(set);
+}
+
 TEST(entries_that_are_not_valid_are_ignored)
 {
     static const char *const entries[] = {
@@ -186,8 +207,8 @@ TEST(entries_that_are_not_valid_are_ignored)
         "{\"section\":\"other\",\"direction\":\"export\",\"pattern\":\"a\"}",
         "{\"section\":\"functions\",\"direction\":\"export\",\"pattern\":\"{\"}",
         "{\"section\":\"functions\",\"direction\":\"export\",\"origin\":\"a b\"}",
-        "{\"section\":\"functions\",\"direction\":\"export\",\"pattern\":\"a\",\"except\":{\"{\":1}"
-        "}",
+        ("{\"section\":\"functions\",\"direction\":\"export\",\"pattern\":\"a\","
+         "\"except\":{\"{\":1}}"),
     };
     for (size_t i = 0; i < COUNT_OF(entries); i++) {
         json_t *other =
