@@ -393,7 +393,7 @@ mark_audit_end(struct state_db *db)
     return done;
 }
 
-/* A sibling starts with our disabled links and blocks, and with no other state. */
+/* A sibling starts with our disabled links, blocks and unshares, and with no other state. */
 static bool
 add_state(struct backup *backup)
 {
@@ -403,7 +403,9 @@ add_state(struct backup *backup)
     if (db.directory == NULL || !state_db_exists(&db)) {
         return true;
     }
-    bool done = bundle_read_blocks(&db, blocks);
+    json_t *unshares = bundle_read_waiting_unshares(db.directory);
+    const bool puts_unshares = peer->sibling != NULL || json_object_size(unshares) > 0;
+    bool done = bundle_read_blocks(&db, blocks) && bundle_read_unshares(&db, unshares);
     if (done && peer->sibling != NULL) {
         json_t *shared = json_object();
         json_t *disabled = json_object();
@@ -418,7 +420,11 @@ add_state(struct backup *backup)
         json_decref(disabled);
     } else if (done && state_db_is_in_use(&db)) {
         done = state_db_copy_to_memory(&db) && end_stability_record(&db) && mark_audit_end(&db);
+    } else if (done && puts_unshares) {
+        done = state_db_copy_to_memory(&db);
     }
+    done = done && (!puts_unshares || put_setting(&db, "unshares", unshares));
+    json_decref(unshares);
     buf_reset(&peer->text);
     done =
         (done && state_db_serialize(&db, &peer->text)) || peering_fail(peer, "%s", db.fault.text);

@@ -10,6 +10,8 @@
 #include <unistd.h>
 
 #include "admin/common/admin_json.h"
+#include "admin/common/inbox_json.h"
+#include "admin/common/unshares_json.h"
 #include "base/sha256.h"
 #include "host/system/whole_file.h"
 
@@ -167,6 +169,37 @@ bundle_read_blocks(struct state_db *db, json_t *blocks)
                 bundle_read_setting(db, "partner_blocks", shared);
     add_partners_without_link(blocks, ctl_at(shared, "set"));
     json_decref(shared);
+    return done;
+}
+
+static void
+merge_unshares(json_t *set, const json_t *other)
+{
+    json_t *merged = unshares_merge(set, other);
+    CHECK(merged != NULL);
+    (void)json_object_clear(set);
+    (void)json_object_update_new(set, merged);
+}
+
+json_t *
+bundle_read_waiting_unshares(const char *state_dir)
+{
+    json_t *set = json_object();
+    json_t *files = inbox_read(state_dir);
+    UNSHARES_EACH (files, path, settings) {
+        merge_unshares(set, json_object_get(settings, "unshares"));
+    }
+    json_decref(files);
+    return set;
+}
+
+bool
+bundle_read_unshares(struct state_db *db, json_t *set)
+{
+    json_t *stored = json_object();
+    bool done = bundle_read_setting(db, "unshares", stored);
+    merge_unshares(set, stored);
+    json_decref(stored);
     return done;
 }
 

@@ -42,6 +42,11 @@ MUST_CHECK bool bundle_read_blocks(struct state_db *db, json_t *blocks);
 /* Add the members of a stored setting to an object, after bundle_read_blocks() has opened the database. */
 MUST_CHECK bool bundle_read_setting(struct state_db *db, const char *name, json_t *members);
 
+/* The unshares in the inbox, as a new set. Read them before the database is opened, since a bridge may move them there. */
+MUST_CHECK json_t *bundle_read_waiting_unshares(const char *state_dir);
+/* Merge those of the open database into a set. */
+MUST_CHECK bool bundle_read_unshares(struct state_db *db, json_t *set);
+
 /* What a restore keeps of this host's state: its disabled links, blocks and unshares, as settings for inbox_write(). */
 MUST_CHECK json_t *bundle_make_decisions(void);
 MUST_CHECK bool bundle_read_decisions(struct state_db *db, json_t *decisions);

@@ -491,11 +491,11 @@ write_files(struct restore *restore)
     return true;
 }
 
-/* If the restore is undone, the bridge finds nothing new in them. */
+/* Only once the restore is certain, since the next start acts on them. */
 static bool
 keep_decisions(const struct restore *restore)
 {
-    return !bundle_has_decisions(restore->decisions) ||
+    return restore->peer->is_dry || !bundle_has_decisions(restore->decisions) ||
            inbox_write(restore->state_dir.text, restore->decisions) ||
            ctl_fail_path(restore->peer->ctl, "write into", restore->state_dir.text);
 }
@@ -830,13 +830,12 @@ bundle_restore(struct peering *peer)
     bool is_planned = is_read && prepare(&restore) && take_state(&restore) && plan(&restore) &&
                       (!restore.is_update || ctl_edits_check_no_draft(peer, restore.sibling,
                                                  restore.edited, restore.synced));
-    if (is_planned && !peer->is_dry && write_files(&restore) && make_certificate(&restore) &&
-        keep_decisions(&restore)) {
+    if (is_planned && !peer->is_dry && write_files(&restore) && make_certificate(&restore)) {
         peer->config = peering_load_config(peer);
     }
-    enum peering_reload reload = peer->config == NULL ? PEERING_REFUSED
-                                 : restore.is_update  ? peering_apply(peer, NULL)
-                                                      : PEERING_NOT_RUNNING;
+    enum peering_reload reload = peer->config == NULL || !keep_decisions(&restore) ? PEERING_REFUSED
+                                 : restore.is_update ? peering_apply(peer, NULL)
+                                                     : PEERING_NOT_RUNNING;
     if (is_planned && peer->is_dry) {
         code = report_plan(&restore);
         ctl_changes_undo(&peer->changes); /* prepare() may have made the folder */
