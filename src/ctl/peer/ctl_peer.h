@@ -328,6 +328,9 @@ MUST_CHECK bool peering_rewrite_policy(struct peering *peer, const char *name);
 /* Print an existing partner's exports and imports, or a notice that its policy was edited or applied. */
 void peering_print_shared(struct peering *peer, const char *name);
 
+/* Name the unshares that the running bridge has for a partner. They outlast its removal. */
+void peering_warn_of_unshares(const struct peering *peer, const char *name);
+
 /* Each verb returns the exit code. */
 int peering_invite(struct peering *peer);
 int peering_accept(struct peering *peer);

@@ -294,6 +294,7 @@ peering_accept(struct peering *peer)
         peering_warn_of_replaced_authority(peer, name);
     }
     int exit_code = report_accepted(peer, code.text, is_reply(peer) ? NULL : reply.text);
+    peering_warn_of_unshares(peer, name);
     peering_print_siblings(peer);
     print_blocks(peer, name);
     return exit_code;

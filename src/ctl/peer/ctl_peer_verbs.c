@@ -73,6 +73,22 @@ peering_print_shared(struct peering *peer, const char *name)
 }
 
 void
+peering_warn_of_unshares(const struct peering *peer, const char *name)
+{
+    json_t *unshares = peering_get(peer, "/v1/policy", "unshares", false);
+    (void)fflush(stdout);
+    CTL_EACH (one, unshares) {
+        if (ctl_is(one, "partner", name)) {
+            ctl_warn(peer->ctl,
+                "the %s stays unshared for %s, whatever the policy says, until mpregctl share "
+                "lifts that",
+                ctl_text(one, "names"), name);
+        }
+    }
+    json_decref(unshares);
+}
+
+void
 peering_print_addresses(const json_t *card)
 {
     CTL_EACH (address, ctl_at(card, "addresses")) {
@@ -170,6 +186,7 @@ peering_invite(struct peering *peer)
                      "Send %s to the operator of %s, for mpregctl peer accept.\n",
             code.text, expires == NULL ? "never" : expires, file.text, name);
     }
+    peering_warn_of_unshares(peer, name);
     peering_print_siblings(peer);
     return result == PEERING_RELOADED || peer->files_only ? APP_OK : APP_DIFFERENT;
 }
