@@ -75,32 +75,82 @@ policy_overlay_unref(struct policy_overlay *overlay)
 
 /* ---- Policies below an overlay ---- */
 
-bool
-policy_overlay_replaces(const struct policy_overlay *overlay, struct span rule_id)
+/* The conditions of a skipped rule: its period is empty. */
+static const struct policy_conditions never = { .valid_from = { INT64_MAX },
+    .valid_until = { INT64_MIN } };
+
+/* What a rule rejects, if it has the form in which `unshare` writes a copy. Otherwise both are empty. */
+struct copied {
+    struct span pattern;
+    struct span origin;
+};
+
+static struct copied
+read_copy(const struct policy_rule *rule)
 {
-    const uint32_t count =
-        overlay != NULL && policy_id_is_of_stored_unshare(rule_id) ? overlay->count : 0;
-    for (uint32_t i = 0; i < count; i++) {
-        if (span_equal(overlay->entries[i].id, rule_id)) {
-            return true;
+    const struct policy_conditions *more = rule->more;
+    if (rule->action != POLICY_REJECT || rule->function_ids.count > 0 ||
+        !policy_id_is_of_stored_unshare(rule->id)) {
+        return (struct copied){};
+    }
+    if (more == NULL) {
+        return (struct copied){
+            .pattern = rule->functions.count == 1 ? rule->functions.items[0].text : SPAN_NONE
+        };
+    }
+    const struct policy_term *term = more->terms.items;
+    bool has_only_origin = rule->functions.count == 0 && more->terms.count == 1 &&
+                           term->row->id == POLICY_CONDITION_ORIGIN && term->texts.count == 1 &&
+                           more->valid_from.ns == POLICY_VALID_FROM_EVER.ns &&
+                           more->valid_until.ns == POLICY_VALID_FOR_EVER.ns;
+    return (struct copied){ .origin = has_only_origin ? term->texts.items[0] : SPAN_NONE };
+}
+
+static bool
+looks_like_copy(const struct policy_rule *rule)
+{
+    const struct copied names = read_copy(rule);
+    return names.pattern.size + names.origin.size > 0;
+}
+
+bool
+policy_overlay_replaces(const struct policy_overlay *overlay, const struct policy *section,
+    enum policy_direction direction, uint32_t rule)
+{
+    if (overlay == NULL || section == NULL || rule >= section->rules[direction].count) {
+        return false;
+    }
+    const struct policy_rule *compiled = section->rules[direction].items[rule];
+    const struct copied names = read_copy(compiled);
+    for (uint32_t i = 0; names.pattern.size + names.origin.size > 0 && i < overlay->count; i++) {
+        const struct entry *entry = &overlay->entries[i];
+        if (span_equal(entry->id, compiled->id)) {
+            return entry->direction == direction &&
+                   (entry->pattern == NULL ? span_equal(entry->origin, names.origin)
+                                           : entry->subject == section->subject &&
+                                                 span_equal(entry->pattern->text, names.pattern));
         }
     }
     return false;
 }
 
-/* Replace each copy of a stored unshare by a rule whose period is empty. false: no memory. */
-static bool
-skip_copies(struct policy *view, enum policy_direction direction)
+bool
+policy_rule_is_skipped(const struct policy *section, enum policy_direction direction, uint32_t rule)
 {
-    static const struct policy_conditions never = { .valid_from = { INT64_MAX },
-        .valid_until = { INT64_MIN } };
+    return section->rules[direction].items[rule]->more == &never;
+}
+
+/* Skip the copies of the view's overlay, or without one all that look like copies. false: no memory. */
+static bool
+skip_copies(struct policy *view, const struct policy *base, enum policy_direction direction)
+{
     struct policy_rules *rules = &view->rules[direction];
     struct policy_rule *const *borrowed = rules->items;
     rules->items = arena_take(&view->arena, rules->count * sizeof(*rules->items));
     for (uint32_t i = 0; rules->items != NULL && i < rules->count; i++) {
         rules->items[i] = borrowed[i];
-        if (borrowed[i]->action != POLICY_REJECT ||
-            !policy_overlay_replaces(view->overlay, borrowed[i]->id)) {
+        if (!(view->overlay == NULL ? looks_like_copy(borrowed[i])
+                                    : policy_overlay_replaces(view->overlay, base, direction, i))) {
             continue;
         }
         rules->items[i] = arena_take(&view->arena, sizeof(*borrowed[i]));
@@ -113,35 +163,67 @@ skip_copies(struct policy *view, enum policy_direction direction)
     return rules->items != NULL;
 }
 
+/* With an overlay, the view holds that and its base. NULL: no memory. */
+static struct policy *
+create_view(struct policy_overlay *overlay, struct policy *base, struct mem *mem)
+{
+    struct policy *view = mem_take(mem, sizeof(*view));
+    if (view == NULL) {
+        return NULL;
+    }
+    *view = *base;
+    memset(view->sections, 0, sizeof(view->sections));
+    arena_init(&view->arena, mem);
+    view->holders = 1;
+    if (overlay != NULL) {
+        view->base = policy_ref(base);
+        view->overlay = overlay;
+        overlay->holders++;
+    }
+    bool is_whole =
+        skip_copies(view, base, POLICY_EXPORT) && skip_copies(view, base, POLICY_IMPORT);
+    for (int subject = POLICY_TOPICS; is_whole && subject < POLICY_SUBJECT_COUNT; subject++) {
+        if (base->sections[subject] != NULL) {
+            view->sections[subject] = create_view(overlay, base->sections[subject], mem);
+            is_whole = view->sections[subject] != NULL;
+        }
+    }
+    if (!is_whole) {
+        policy_unref(view);
+    }
+    return is_whole ? view : NULL;
+}
+
 bool
 policy_overlay_apply(struct policy_overlay *overlay, struct policy *policy, struct policy **result)
 {
     struct policy *base = policy_base(policy);
-    if (overlay == NULL || base == NULL) {
-        *result = policy_ref(base);
-        return true;
+    *result = overlay == NULL || base == NULL ? policy_ref(base)
+                                              : create_view(overlay, base, overlay->arena.mem);
+    return base == NULL || *result != NULL;
+}
+
+static bool
+has_copy(const struct policy *section)
+{
+    bool has = false;
+    for (size_t side = 0; section != NULL && side < COUNT_OF(section->rules); side++) {
+        for (uint32_t i = 0; !has && i < section->rules[side].count; i++) {
+            has = looks_like_copy(section->rules[side].items[i]);
+        }
     }
-    struct policy *view = mem_take(overlay->arena.mem, sizeof(*view));
-    if (view == NULL) {
-        return false;
+    return has;
+}
+
+bool
+policy_omit_copies(struct policy *policy, struct policy **result)
+{
+    bool has = false;
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        has = has || has_copy(policy_section(policy, subject));
     }
-    *view = *base;
-    memset(view->sections, 0, sizeof(view->sections));
-    arena_init(&view->arena, overlay->arena.mem);
-    view->holders = 1;
-    view->base = policy_ref(base);
-    view->overlay = overlay;
-    overlay->holders++;
-    bool is_whole = skip_copies(view, POLICY_EXPORT) && skip_copies(view, POLICY_IMPORT);
-    for (int subject = POLICY_TOPICS; is_whole && subject < POLICY_SUBJECT_COUNT; subject++) {
-        is_whole = policy_overlay_apply(overlay, base->sections[subject], &view->sections[subject]);
-    }
-    if (!is_whole) {
-        policy_unref(view);
-        return false;
-    }
-    *result = view;
-    return true;
+    *result = has ? create_view(NULL, policy, policy->arena.mem) : NULL;
+    return !has || *result != NULL;
 }
 
 struct policy *

@@ -2,7 +2,8 @@
 /*
  * policy_overlay.h - the stored unshares of one partner, which stand above the rules of whatever policy its links have.
  *
- * A rule with the id of a stored unshare is only its copy in the file. It is skipped, so that a `share` needs no edit of any file.
+ * A rule that has the id of a stored unshare, and rejects exactly its names, is only its copy in the file. It is skipped, so that a
+ * `share` needs no edit of any file.
  */
 #ifndef POLICY_POLICY_OVERLAY_H
 #define POLICY_POLICY_OVERLAY_H
@@ -40,8 +41,19 @@ MUST_CHECK bool policy_overlay_apply(
 struct policy *policy_base(struct policy *policy);
 const struct policy_overlay *policy_overlay_of(const struct policy *policy);
 
-/* Whether the rule with this id is the copy of a stored unshare. `overlay` may be NULL. */
-bool policy_overlay_replaces(const struct policy_overlay *overlay, struct span rule_id);
+/* Whether a rule of a section without overlay is the copy of one of these unshares. `overlay` and `section` may be NULL. */
+bool policy_overlay_replaces(const struct policy_overlay *overlay, const struct policy *section,
+    enum policy_direction direction, uint32_t rule);
+
+/*
+ * Set *result to the policy without each rule that may be a copy, or to NULL if it has none. It borrows from `policy`, which has no
+ * overlay, and needs policy_unref(). Its rules keep their numbers. false: no memory.
+ */
+MUST_CHECK bool policy_omit_copies(struct policy *policy, struct policy **result);
+
+/* Whether policy_overlay_apply() or policy_omit_copies() has left out a rule. */
+bool policy_rule_is_skipped(
+    const struct policy *section, enum policy_direction direction, uint32_t rule);
 
 /* The id of an unshare that stops this name in a section; empty: none does. Without a name, only origins count. */
 struct span policy_overlay_find(const struct policy *section, enum policy_direction direction,

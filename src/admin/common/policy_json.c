@@ -173,26 +173,19 @@ add_actions(json_t *json, const struct decided *by)
     }
 }
 
-static bool
-is_copy(const struct policy *section, const struct policy_rule_source *rule)
-{
-    return rule->action == POLICY_REJECT &&
-           policy_overlay_replaces(policy_overlay_of(section), rule->id);
-}
-
 /* Make the copies of stored unshares in `source` match at no time, as they do in `section`. false: no memory. */
 static bool
 skip_copies(const struct policy *section, struct policy_source *source,
     enum policy_direction direction, struct arena *arena)
 {
     const uint32_t count = source->rule_count[direction];
-    if (policy_overlay_of(section) == NULL || count == 0) {
+    if (count == 0) {
         return true;
     }
     struct policy_rule_source *rules = arena_take(arena, count * sizeof(*rules));
     for (uint32_t i = 0; rules != NULL && i < count; i++) {
         rules[i] = source->rules[direction][i];
-        if (is_copy(section, &rules[i])) {
+        if (policy_rule_is_skipped(section, direction, i)) {
             rules[i].has_valid_until = true;
             rules[i].valid_until = POLICY_VALID_FROM_EVER;
         }
@@ -209,7 +202,7 @@ describe_trace(const struct policy *section, const struct policy_source *source,
     for (uint32_t i = 0; i < explanation->step_count; i++) {
         const struct policy_step *step = &explanation->steps[i];
         const struct policy_rule_source *rule = &source->rules[direction][step->rule];
-        if (is_copy(section, rule)) {
+        if (policy_rule_is_skipped(section, direction, step->rule)) {
             continue;
         }
         const char *condition = step->failed_on == POLICY_CONDITION_FUNCTION
@@ -273,7 +266,10 @@ policy_json_explain(const struct policy_json_question *question, struct arena *a
     struct policy_overlay *overlay;
     struct policy *policy = NULL;
     json_t *json = unshares_create_overlay(question->unshares, arena->mem, &overlay) &&
-                           policy_overlay_apply(overlay, question->loaded->policy, &policy)
+                           policy_overlay_apply(overlay,
+                               question->is_of_bridge ? question->loaded->policy
+                                                      : policy_yaml_judged(question->loaded),
+                               &policy)
                        ? explain(question, policy_section(policy, question->subject), arena)
                        : NULL;
     policy_unref(policy);

@@ -27,6 +27,8 @@ struct policy_json_question {
         *in; /* of a topic or service: as policy_test_advertisement() makes it */
     struct wall at;
     const json_t *unshares; /* the stored ones of the link's partner (unshares_json.h); or NULL */
+    bool
+        is_of_bridge; /* a copy whose unshare is not among those decides; else none does, as in a test */
 };
 
 /* The verdict and the rules that were tried, as ctl/common/ctl_explanation.h describes them. NULL: no memory. */

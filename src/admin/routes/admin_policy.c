@@ -485,9 +485,8 @@ list_summary(void *state)
         at->begun_sides |= side;
         list_unshares(at, unshares);
     }
-    if (at->next->action == POLICY_REJECT &&
-        json_object_getn(unshares, (const char *)at->next->id.data, at->next->id.size) != NULL) {
-        at->next = at->next->next; /* the copy of a stored unshare decides nothing */
+    if (at->next->is_copy) {
+        at->next = at->next->next;
         return true;
     }
     json_t *rule = policy_json_rule(at->next);
@@ -528,7 +527,18 @@ admin_policy_serve_rules(void *self, const struct admin_call *call)
     if (file != NULL) {
         struct mem mem;
         struct policy_yaml *whole = policy_file_open(file, &mem);
-        at->next = whole == NULL ? NULL : policy_yaml_summarize(whole, &at->stream.arena);
+        struct policy_overlay *overlay = NULL;
+        struct policy_rule_summary *rules =
+            whole != NULL && unshares_create_overlay(
+                                 admin_unshares_of_link(admin, at->link), &at->stream.mem, &overlay)
+                ? policy_yaml_summarize(whole, &at->stream.arena)
+                : NULL;
+        for (struct policy_rule_summary *rule = rules; rule != NULL; rule = rule->next) {
+            rule->is_copy = policy_overlay_replaces(overlay,
+                policy_section(whole->policy, rule->subject), rule->direction, rule->index);
+        }
+        at->next = rules;
+        policy_overlay_unref(overlay);
         policy_file_close(file, whole);
         if (at->next == NULL) {
             admin_stream_add(&at->stream, NULL);

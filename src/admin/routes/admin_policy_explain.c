@@ -159,7 +159,7 @@ explain(struct question *question, const struct subject *subject)
 {
     const struct policy_json_question asked = { question->loaded, question->about,
         question->direction, subject->in, question->now.wall,
-        admin_unshares_of_link(question->admin, session_id_link(question->link)) };
+        admin_unshares_of_link(question->admin, session_id_link(question->link)), true };
     json_t *json =
         question->loaded != NULL
             ? policy_json_explain(&asked, &question->arena)

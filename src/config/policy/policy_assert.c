@@ -53,8 +53,8 @@ policy_assert_prove(const struct policy_yaml *loaded, struct policy_cluster clus
     struct policy_border border = policy_assert_border(loaded, since);
     struct policy_proof *proofs = arena_take(arena, loaded->assert_count * sizeof(*proofs));
     for (uint32_t i = 0; proofs != NULL && i < loaded->assert_count; i++) {
-        if (!prove_for(
-                loaded->policy, &loaded->asserts[i].assert, &border, cluster, arena, &proofs[i])) {
+        if (!prove_for(policy_yaml_judged(loaded), &loaded->asserts[i].assert, &border, cluster,
+                arena, &proofs[i])) {
             return NULL;
         }
     }

@@ -108,7 +108,7 @@ find_own_unshare(const struct editing *editing)
     uint32_t rule = 0;
     while (rule < rule_count(editing) &&
            (!is_own_unshare(editing, rule) ||
-               policy_scope_is_copy(&editing->scope, rule_at(editing, rule)))) {
+               policy_scope_is_copy(&editing->scope, editing->edit->loaded, rule))) {
         rule++;
     }
     return rule;
@@ -122,7 +122,7 @@ remove_copies(struct editing *editing, bool keeps_unknown)
     for (uint32_t i = rule_count(editing); done && i-- > 0;) {
         const struct policy_rule_source *rule = rule_at(editing, i);
         done = !is_own_unshare(editing, i) ||
-               !(keeps_unknown ? policy_scope_is_copy(&editing->scope, rule)
+               !(keeps_unknown ? policy_scope_is_copy(&editing->scope, editing->edit->loaded, i)
                                : policy_id_is_of_stored_unshare(rule->id)) ||
                editing_step(editing, i, "", NULL);
     }
@@ -361,7 +361,7 @@ explain_rest(struct editing *editing, struct policy_scope scope)
             SPAN_ARGS(scope.cluster.namespace), scope.pattern);
     } else if (local[find_default(editing)]) {
         reason_add(remark,
-            "%s%s; a share with only these names and --force would add a rule for all of it",
+            "%s%s; a share with only these names and --add-rule would add a rule for all of it",
             remark->text[0] == '\0' ? "" : "; ",
             accepts ? "the rules accept only a part of it" : "no rule accepts it now");
     } else if (!accepts && remark->text[0] == '\0') {
@@ -438,7 +438,7 @@ add_exception(struct editing *editing, uint32_t place)
     }
     for (uint32_t i = place + 1; i < end; i++) {
         const struct policy_rule_source *rule = rule_at(editing, i);
-        if (policy_scope_is_copy(&editing->scope, rule)) {
+        if (policy_scope_is_copy(&editing->scope, editing->edit->loaded, i)) {
             continue;
         }
         if (policy_rule_is_unshared(rule)

@@ -3,12 +3,16 @@
 #include "config/policy/policy_edit_steps.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "base/ascii.h"
 #include "config/yaml/yaml_edit.h"
 
 /* The part of an id that comes from the name. It leaves room for a start and a number. */
 #define ID_NAME_SIZE_MAX 40u
+
+#define COPY_COMMENT                                                                               \
+    "# Copy of a stored unshare. Only mpregctl share ends that; tests and asserts ignore it."
 
 struct reason
 editing_name_rule(const struct policy_rule_source *rule)
@@ -70,6 +74,46 @@ count_comment_signs(struct span text)
     return count;
 }
 
+/* Put a comment above the new copy, where that begins a line. `old` is the text without it. */
+static void
+comment_on_copy(const struct editing *editing, struct span old, struct buf *text)
+{
+    const struct span edited = buf_span(text);
+    size_t at = 0;
+    while (at < old.size && at < edited.size && old.data[at] == edited.data[at]) {
+        at++;
+    }
+    while (at > 0 && edited.data[at - 1] != '\n') {
+        at--;
+    }
+    const uint8_t *id =
+        memmem(&edited.data[at], edited.size - at, editing->stored_id, strlen(editing->stored_id));
+    const uint8_t *end = id == NULL ? NULL : memrchr(edited.data, '\n', (size_t)(id - edited.data));
+    if (end == NULL || end == edited.data) {
+        return;
+    }
+    const struct span line = span_after(edited, (size_t)(end - edited.data) + 1);
+    size_t indent = 0;
+    while (line.data[indent] == ' ') {
+        indent++;
+    }
+    if (!span_starts_with(span_after(line, indent), SPAN("- "))) {
+        return;
+    }
+    struct buf commented;
+    buf_init(&commented, editing->edit->mem, 2 * YAML_FILE_SIZE_MAX);
+    buf_add(&commented, span_from(edited.data, edited.size - line.size + indent));
+    buf_add_text(&commented, COPY_COMMENT);
+    buf_add_text(&commented, end[-1] == '\r' ? "\r\n" : "\n");
+    buf_add(&commented, line);
+    if (commented.overflowed) {
+        buf_destroy(&commented);
+    } else {
+        buf_destroy(text);
+        *text = commented;
+    }
+}
+
 bool
 editing_step(struct editing *editing, uint32_t rule, const char *below, const char *value)
 {
@@ -88,6 +132,9 @@ editing_step(struct editing *editing, uint32_t rule, const char *below, const ch
     bool is_edited = yaml_edit(yaml_doc_text(doc), path.text, value, &text) &&
                      (!editing->keeps_comments || count_comment_signs(buf_span(&text)) ==
                                                       count_comment_signs(yaml_doc_text(doc)));
+    if (is_edited && editing->stored_id != NULL) {
+        comment_on_copy(editing, yaml_doc_text(doc), &text);
+    }
     struct policy_yaml *next = is_edited ? load_with(edit, doc, buf_span(&text)) : NULL;
     buf_destroy(&text);
     struct arena scratch;

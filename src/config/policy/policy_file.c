@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "config/policy/policy_edit.h"
 #include "config/policy/policy_yaml_keys.h"
 #include "policy/policy_unshared.h"
 
@@ -23,13 +24,30 @@ measure(struct policy_file *file)
     }
 }
 
+/* Whether it is written as `unshare` writes a copy. The id has the words of the one pattern or origin. */
 static bool
 is_copy_of_stored_unshare(const struct yaml_node *item)
 {
     const struct yaml_node *id = item->kind == YAML_MAPPING ? yaml_find(item, "id") : NULL;
-    const struct yaml_node *action = id == NULL ? NULL : yaml_find(item, "action");
-    return action != NULL && strcmp(action->text, "reject") == 0 &&
-           policy_id_is_of_stored_unshare(span_from_text(id->text));
+    if (id == NULL || !policy_id_is_of_stored_unshare(span_from_text(id->text))) {
+        return false;
+    }
+    const struct yaml_node *action = yaml_find(item, "action");
+    const struct yaml_node *match = yaml_find(item, "match");
+    const struct yaml_node *name = match != NULL && match->count == 1 ? match->first : NULL;
+    if (item->count != 3 || action == NULL || strcmp(action->text, "reject") != 0 || name == NULL ||
+        name->key == NULL || name->kind != YAML_SCALAR) {
+        return false;
+    }
+    struct policy_scope scope = { .origin =
+                                      strcmp(name->key->text, "origin") == 0 ? name->text : NULL };
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        scope.pattern =
+            strcmp(name->key->text, policy_subject_noun(subject)) == 0 ? name->text : scope.pattern;
+    }
+    return (scope.origin != NULL || scope.pattern != NULL) &&
+           strncmp(id->text, policy_edit_name_unshare(&scope, 0).text,
+               strlen(id->text) - POLICY_UNSHARED_DIGITS) == 0;
 }
 
 /*
@@ -214,6 +232,7 @@ policy_file_compact(struct policy_file *file, size_t size_max)
     *compact = *file->loaded;
     compact->doc = doc;
     compact->policy = policy_ref(compact->policy);
+    compact->without_copies = NULL;
     compact->file = NULL;
     compact->tests = NULL;
     compact->asserts = NULL;
@@ -295,8 +314,8 @@ test_file(const struct policy_yaml *loaded, struct policy_cluster cluster, struc
     for (uint32_t i = 0; i < loaded->test_count; i++) {
         const struct policy_test *test = &loaded->tests[i];
         struct policy_test_outcome outcome;
-        bool is_outdated = policy_test_is_outdated(loaded->policy, test, now, arena);
-        if (!policy_test_run_for(loaded->policy, test, cluster, now, arena, &outcome)) {
+        bool is_outdated = policy_test_is_outdated(policy_yaml_judged(loaded), test, now, arena);
+        if (!policy_test_run_for(policy_yaml_judged(loaded), test, cluster, now, arena, &outcome)) {
             yaml_errors_add(errors, YAML_ERROR, test->place, "no memory for this test");
         } else if (outcome.mismatch_count > 0 && is_outdated) {
             yaml_errors_add(errors, YAML_WARNING, test->place,

@@ -20,7 +20,7 @@ policy_files_init(struct policy_files *files, struct policy_yaml *const *loaded,
             members[member] = (struct policy_member){
                 .federation = loaded[i]->federation,
                 .far = loaded[i]->link_federations,
-                .policy = loaded[i]->policy,
+                .policy = policy_yaml_judged(loaded[i]),
             };
             files->loaded[member] = loaded[i];
             files->network.member_count++;

@@ -32,16 +32,19 @@ policy_scope_rule_node(
 }
 
 bool
-policy_scope_is_copy(const struct policy_scope *scope, const struct policy_rule_source *rule)
+policy_scope_is_copy(
+    const struct policy_scope *scope, const struct policy_yaml *loaded, uint32_t rule)
 {
-    return rule->action == POLICY_REJECT && policy_overlay_replaces(scope->stored, rule->id);
+    return policy_overlay_replaces(
+        scope->stored, policy_section(loaded->policy, scope->subject), scope->direction, rule);
 }
 
 static bool
-skips(const struct policy_scope *scope, const struct policy_rule_source *rule)
+skips(const struct policy_scope *scope, const struct policy_yaml *loaded, uint32_t rule)
 {
-    return (scope->skips_unshared && policy_rule_is_unshared(rule)) ||
-           policy_scope_is_copy(scope, rule);
+    return (scope->skips_unshared &&
+               policy_rule_is_unshared(&policy_scope_rules(scope, loaded).items[rule])) ||
+           policy_scope_is_copy(scope, loaded, rule);
 }
 
 /* ---- Probes ---- */
@@ -138,7 +141,7 @@ add_qualified_deciders(struct probe *probe, const struct policy_rule_source *mat
     const struct policy_border border = policy_assert_border(probe->loaded, scope->since);
     bool *is_skipped = arena_take(probe->arena, rules.count * sizeof(*is_skipped));
     for (uint32_t i = 0; is_skipped != NULL && i < rules.count; i++) {
-        is_skipped[i] = skips(scope, &rules.items[i]);
+        is_skipped[i] = skips(scope, probe->loaded, i);
     }
     /* In transit, the same names have one spelling. */
     if (scope->is_local && !policy_cluster_may_be_bare(scope->cluster)) {
@@ -164,7 +167,7 @@ policy_scope_find_deciders(
     }
     for (uint32_t i = 0; i <= rules.count; i++) {
         const struct policy_rule_source *source = i < rules.count ? &rules.items[i] : &everything;
-        if (!skips(scope, source)) {
+        if (i == rules.count || !skips(scope, loaded, i)) {
             positions[probe.count] = i;
             probe_add(&probe, source)->action = POLICY_ACCEPT;
         }

@@ -31,7 +31,8 @@ struct policy_scope_rules policy_scope_rules(
     const struct policy_scope *scope, const struct policy_yaml *loaded);
 
 /* Whether the rule is the copy of one of the scope's stored unshares. */
-bool policy_scope_is_copy(const struct policy_scope *scope, const struct policy_rule_source *rule);
+bool policy_scope_is_copy(
+    const struct policy_scope *scope, const struct policy_yaml *loaded, uint32_t rule);
 
 /* One of these rules as it is written, with aliases and definitions expanded. */
 const struct yaml_node *policy_scope_rule_node(

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "config/policy/policy_yaml_parts.h"
+#include "policy/policy_overlay.h"
 
 /* The file has no fault. NULL: no memory for what it says. */
 static struct policy_yaml *
@@ -30,6 +31,11 @@ compile(struct policy_yaml_loader *loader, struct mem *mem)
     if (loaded->policy == NULL) {
         /* All that can be wrong with a text was looked for above. */
         CHECK(fault.result == POLICY_NO_MEMORY);
+        policy_yaml_report_memory(loader);
+        return NULL;
+    }
+    if (!policy_omit_copies(loaded->policy, &loaded->without_copies)) {
+        policy_unref(loaded->policy);
         policy_yaml_report_memory(loader);
         return NULL;
     }
@@ -130,6 +136,7 @@ void
 policy_yaml_free(struct policy_yaml *loaded)
 {
     if (loaded != NULL) {
+        policy_unref(loaded->without_copies);
         policy_unref(loaded->policy);
         free_docs(loaded->doc, loaded->included, loaded->included_count);
     }

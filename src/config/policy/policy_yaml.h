@@ -36,6 +36,7 @@ struct policy_yaml_file;
 
 struct policy_yaml {
     struct policy *policy;              /* owned, until it is taken */
+    struct policy *without_copies;      /* owned; see policy_yaml_judged() */
     struct span federation;             /* whose policy it is; empty: not said */
     struct yaml_place federation_place; /* .line 0: not said */
     struct text_list links; /* the links it is for, each once, in the file's order; at least one */
@@ -53,6 +54,13 @@ struct policy_yaml {
     struct yaml_doc *included[POLICY_YAML_INCLUDES_MAX]; /* likewise */
     size_t included_count;
 };
+
+/* What tests and proofs judge: the policy without the copies of unshares, since a `share` ends their effect without an edit. */
+static inline struct policy *
+policy_yaml_judged(const struct policy_yaml *loaded)
+{
+    return loaded->without_copies != NULL ? loaded->without_copies : loaded->policy;
+}
 
 /*
  * Load a file, or a text that messages call `name` and whose includes lie beside a file of that name. The policy's memory is taken from `mem`, which must

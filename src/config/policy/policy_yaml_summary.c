@@ -158,7 +158,7 @@ append_side(struct writer *writer, const struct policy_yaml *loaded, enum policy
     return end;
 }
 
-const struct policy_rule_summary *
+struct policy_rule_summary *
 policy_yaml_summarize(const struct policy_yaml *loaded, struct arena *arena)
 {
     struct writer writer = { .arena = arena };

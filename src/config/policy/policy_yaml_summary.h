@@ -22,13 +22,14 @@ struct policy_rule_summary {
     struct span options; /* "rate: 500/s; cache.for: 10s" */
     struct span reason;
     struct policy_period valid;
+    bool is_copy; /* of a stored unshare, so it decides nothing; for the caller to set */
 };
 
 /*
  * List all rules in the order in which they are tried. Each direction ends with its default. A direction of topics or services is
  * left out if it has no rule. `loaded` must not be compacted. The list lives in `arena`. NULL: no memory.
  */
-MUST_CHECK const struct policy_rule_summary *policy_yaml_summarize(
+MUST_CHECK struct policy_rule_summary *policy_yaml_summarize(
     const struct policy_yaml *loaded, struct arena *arena);
 
 #endif

@@ -137,12 +137,12 @@ check_test_times(struct ctl_policy_files *files, const struct policy_yaml *loade
     for (uint32_t i = 0; i < loaded->test_count; i++) {
         const struct policy_test *test = &loaded->tests[i];
         struct policy_test_outcome outcome;
-        if (!policy_test_depends_on_time(loaded->policy, test, &arena)) {
+        if (!policy_test_depends_on_time(policy_yaml_judged(loaded), test, &arena)) {
             continue;
         }
-        if (policy_test_run(loaded->policy, test, now, &arena, &outcome) &&
+        if (policy_test_run(policy_yaml_judged(loaded), test, now, &arena, &outcome) &&
             outcome.mismatch_count > 0 &&
-            policy_test_is_outdated(loaded->policy, test, now, &arena)) {
+            policy_test_is_outdated(policy_yaml_judged(loaded), test, now, &arena)) {
             yaml_errors_add(&files->errors, YAML_WARNING, test->place, "test '%.*s' is outdated",
                 SPAN_ARGS(test->name));
             yaml_errors_hint(&files->errors, "correct the rule's valid, or add at: to the test");

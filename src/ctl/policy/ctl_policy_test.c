@@ -44,8 +44,8 @@ run_tests(struct testing *testing, struct ctl_policy_tested *file)
     for (uint32_t i = 0; file->outcomes != NULL && i < loaded->test_count; i++) {
         const struct policy_test *test = &loaded->tests[i];
         struct policy_test_outcome *outcome = &file->outcomes[i];
-        if (!policy_test_run_for(loaded->policy, test, testing->files->cluster, testing->now,
-                &testing->files->arena, outcome)) {
+        if (!policy_test_run_for(policy_yaml_judged(loaded), test, testing->files->cluster,
+                testing->now, &testing->files->arena, outcome)) {
             return false;
         }
         policy_test_report_difference(test, outcome, &testing->files->errors);

@@ -81,7 +81,7 @@ is_unshared(struct sharing *sharing, const struct policy_scope *side, uint32_t r
 {
     const struct policy_rule_source *rules = policy_scope_rules(side, sharing->before).items;
     for (uint32_t i = 0; rules[rule].origins.count == 1 && i < rule; i++) {
-        if (policy_rule_is_unshared(&rules[i]) && !policy_scope_is_copy(side, &rules[i]) &&
+        if (policy_rule_is_unshared(&rules[i]) && !policy_scope_is_copy(side, sharing->before, i) &&
             rules[i].functions.count == 0 &&
             text_list_has(&rules[i].origins, rules[rule].origins.items[0])) {
             return true;
@@ -133,7 +133,7 @@ add_rules(struct sharing *sharing, struct policy_scope side, json_t *rows)
     for (uint32_t i = 0; i < rules.count; i++) {
         const struct policy_rule_source *rule = &rules.items[i];
         has_unshare = has_unshare || policy_rule_is_unshared(rule);
-        if (policy_scope_is_copy(&side, rule) ||
+        if (policy_scope_is_copy(&side, sharing->before, i) ||
             (rule->has_valid_until && rule->valid_until.ns <= log_sink_now().wall.ns) ||
             (rule->has_valid_from && rule->valid_from.ns > log_sink_now().wall.ns) ||
             (rule->action == POLICY_ACCEPT && is_unshared(sharing, &side, i))) {
