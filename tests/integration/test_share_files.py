@@ -170,7 +170,7 @@ class FilesTest(HostsCase):
     def test_unshare_refuses_a_name_that_has_our_prefix(self):
         text = self.edit("", "share eu --import-topic 'tick.*' --prefix eu.")
         self.refuse(text, "unshare eu --import-topic 'eu.tick.*'", r"earlier name: --import-topic 'tick\.\*'")
-        self.assertIn("Was not imported", self.us.ctl("unshare eu --import-topic eu.other --files-only"))
+        self.assertIn("Not imported", self.us.ctl("unshare eu --import-topic eu.other --files-only"))
 
     def test_unshare_refuses_a_local_name_that_a_wide_rule_makes(self):
         for option, pattern, local, earlier in (("--import", "**", "eu.a.b", "a.b"), ("--import-topic", "**", "eu.a.b", "a.b"),

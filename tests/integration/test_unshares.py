@@ -2,10 +2,13 @@
 """An unshare is state: it holds on all siblings, whatever happens to files and bridges, until a share lifts it."""
 import contextlib
 import fnmatch
+import http.client
+import http.server
 import os
 import random
 import shutil
 import signal
+import threading
 
 import pubsub
 from hosts import HostsCase
@@ -31,6 +34,35 @@ ALLOWED = set(TAGS) - {"a.own"}
 
 def matching(pattern):
     return {name for name in (*TAGS, "c.get", "c.put") if fnmatch.fnmatch(name, pattern)}
+
+
+@contextlib.contextmanager
+def failing_page(host, path, status):
+    """The URL of a proxy for the host's admin interface that answers one path with an error."""
+    class Proxy(http.server.BaseHTTPRequestHandler):
+        def answer(self):
+            code, body = status, b'{"error": "not now"}'
+            if self.path != path:
+                with contextlib.closing(http.client.HTTPConnection(host.address, 9180)) as bridge:
+                    bridge.request(self.command, self.path, self.rfile.read(int(self.headers.get("Content-Length", 0))) or None,
+                                   {key: value for key, value in self.headers.items() if key != "Host"})
+                    reply = bridge.getresponse()
+                    code, body = reply.status, reply.read()
+            self.send_response(code)
+            self.end_headers()
+            self.wfile.write(body)
+
+        do_GET = do_POST = answer
+
+        def log_message(self, *_):
+            pass
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}"
+        finally:
+            server.shutdown()
 
 
 class UnsharesCase(HostsCase):
@@ -90,16 +122,12 @@ class OneBridgeTest(UnsharesCase):
         us.ctl("policy confirm")
         holds("applied")
         us.ctl("policy reload")
-        good = us.read(POLICY)
         for when, name, more in (("a draft", POLICY, "guard: {withdraw_max: 90%}\n"), ("a broken policy", POLICY, "export: [\n"),
                                  ("a broken link", "peers/eu.yaml", "[\n"), ("a broken configuration", "bridge.yaml", "no_such_key: 1\n")):
             text = us.read(name)
             us.append(name, more)
             holds(when)
             self.world.write(f"us-1/{name}", text)
-        self.world.write(f"us-1/{POLICY}", good + "assert: [always: {export: {function: b.put}}]\n")
-        us.ctl("reload")
-        holds("an assert")
 
     def test_both_commands_work_with_read_only_files(self):
         us, folder = self.us, self.us.path("peers/eu.d")
@@ -158,11 +186,11 @@ class OneBridgeTest(UnsharesCase):
         before = us.read(POLICY)
         us.ctl("share eu --export 'a.*'", 1)
         us.ctl("unshare eu --export 'a.*' --yes")
-        for options, code in (("", 0), ("", 0), ("--yes", 0), ("--force", 1)):
+        for options, code in (("", 0), ("", 0), ("--yes", 0), ("--force --yes", 0), ("--add-rule", 1)):
             us.ctl(f"share eu --export 'a.*' {options}", code)
             self.assertEqual(us.read(POLICY), before)
         self.check(ALLOWED, us)
-        us.ctl("share eu --export 'a.*' --force --yes")
+        us.ctl("share eu --export 'a.*' --add-rule --yes")
         self.check(set(TAGS), us)
 
     def test_it_is_shown_with_its_author_and_time(self):
@@ -193,6 +221,132 @@ class OneBridgeTest(UnsharesCase):
         us.ctl("policy rollback")
         self.check({"a.get", "a.put"}, us)
 
+    def test_an_edited_copy_is_a_rule_of_its_own(self):
+        us = self.us
+        us.ctl("unshare eu --export b.put --yes")
+        with_copy = us.read(POLICY)
+        self.assertRegex(with_copy, r"\n    # Copy of a stored unshare.*\n    - .*unshared-b-put")
+        [rule] = [one["rule"] for one in us.json("policy show")["unshares"]]
+        digests = set()
+
+        def reload(names, stopped):
+            self.world.write(f"us-1/{POLICY}", with_copy.replace("function: b.put", f"function: {names}"))
+            us.ctl("reload")
+            self.check(ALLOWED - stopped, us, when=names)
+            digests.update(us.get_json("/v1/siblings?fresh=1")["bridges"][0]["partners"]["eu"]["policy"])
+
+        reload("[b.put, b.get]", {"b.put", "b.get"})
+        self.assertEqual([one["rule"] for one in us.get_json("/v1/policy/rules?link=eu")["rules"]].count(rule), 2)
+        self.assertIn(f"reject by rule '{rule}'", us.shell("mpregctl explain --export eu b.get || true"))
+        reload("b.put", {"b.put"})
+        us.ctl("share eu --export b.put")
+        self.assertEqual(us.read(POLICY), RULES % 1000)
+        reload("b.put", set())
+        reload("b.get", {"b.get"})
+        reload("b.put, tags: {none: public}", {"b.put"})
+        self.assertEqual(len(digests), 4)
+
+    def test_no_test_or_assert_rests_on_a_copy(self):
+        us = self.us
+        us.ctl("unshare eu --export 'b.*' --yes")
+        with_copy = us.read(POLICY)
+        for verb, check in (("prove", "assert: [never: {export: {function: b.put}}]\n"),
+                            ("test", "tests: [{name: closed, export: {function: b.put}, expect: {action: reject}}]\n")):
+            self.world.write(f"us-1/{POLICY}", with_copy + check)
+            self.assertRegex(us.ctl("reload", 1), "does not hold|'closed' fails")
+            self.assertRegex(us.shell(f"mpregctl policy {verb} {POLICY} && echo PASSED || true"), "^(?!(?s:.*)PASSED)")
+        self.assertIn("accept by rule 'b'", us.ctl(f"policy explain {POLICY} export function=b.put"))
+        self.world.write(f"us-1/{POLICY}", with_copy + "assert: [always: {export: {function: b.put}}]\n")
+        us.ctl("reload")
+        us.ctl("unshare eu --export b.put --yes")
+        self.assertIn("unshared-b-put", us.read(POLICY))
+        self.check({"a.get", "a.put"}, us)
+
+    def test_force_adds_no_rule_and_a_share_without_effect_fails(self):
+        us = self.us
+        before = us.read(POLICY)
+        us.ctl("unshare eu --export '**' --yes --force")
+        us.ctl("share eu --export c.get")
+        self.assertNotIn("warning", us.ctl("share eu --export '**' --yes --force"))
+        self.assertEqual(us.read(POLICY), before)
+        self.check(ALLOWED, us)
+        us.ctl("share eu --export c.get")
+        self.assertIn("c.get", us.read(POLICY))
+        self.assertRegex(us.ctl("unshare eu --export c.put --yes"), "^Not exported .*no function has such a name")
+        us.ctl("share eu --export c.put")
+        self.assertIn("--add-rule", us.ctl("share eu --export c.put", 1))
+
+    def test_a_frozen_bridge_is_left_no_draft(self):
+        us = self.us
+        us.popen.send_signal(signal.SIGSTOP)
+        try:
+            us.ctl("unshare eu --export b.put --yes", 2)
+        finally:
+            us.popen.send_signal(signal.SIGCONT)
+        await_that("it is read", lambda: us.json("policy show")["unshares"])
+        us.ctl("share eu --export c.get")
+        self.check(ALLOWED - {"b.put"}, us)
+
+    def test_a_command_that_cannot_read_the_unshares_says_so(self):
+        us = self.us
+        us.ctl("unshare eu --export b.put --yes")
+        with failing_page(us, "/v1/unshares", 500) as admin:
+            for command in ("unshare eu --export b.get --yes", "share eu --export b.put"):
+                self.assertIn("unshares are unknown", us.ctl(f"{command} --admin {admin} --token-file token", 2))
+        self.check({"a.get", "a.put"}, us)
+        with failing_page(us, "/v1/unshares", 404) as admin:
+            us.ctl(f"share eu --export b.get --admin {admin} --token-file token")
+        us.stop()
+        os.chmod(us.path("state"), 0o500)
+        self.addCleanup(os.chmod, us.path("state"), 0o700)
+        limited = "setpriv --bounding-set -dac_override" * (os.geteuid() == 0)
+        self.assertIn("unshares are unknown", us.shell(f"{limited} mpregctl unshare eu --export a.get --yes", 2))
+
+    def test_a_backup_has_the_unshares_that_wait_for_a_stopped_bridge(self):
+        us = self.us
+        us.stop()
+        us.ctl("unshare eu --export b.put --yes", 2)
+        self.write(us, 1000)
+        us.ctl("backup ../backup")
+        shutil.rmtree(us.path("state"))
+        us.ctl("restore ../backup --force")
+        us.start()
+        self.check(ALLOWED - {"b.put"}, us)
+
+    def test_a_refused_restore_leaves_nothing_for_the_next_start(self):
+        us = self.us
+        us.append("bridge.yaml", "memory_max: ${MEMORY:-1GiB}\n")
+        us.ctl("unshare eu --export b.put --yes")
+        us.ctl("backup ../backup")
+        us.stop()
+        us.environment = {"MEMORY": "much"}
+        us.ctl("restore ../backup --force", 1)
+        self.assertEqual([name for name in os.listdir(us.path("state")) if name.startswith("inbox")], [])
+
+    def test_peering_again_names_the_unshares_that_stay(self):
+        us, eu = self.us, self.eu
+        us.ctl("unshare eu --export 'b.*' --yes")
+        us.ctl("peer remove eu")
+        eu.ctl("peer remove us")
+        stays = "export of functions b.* stays unshared for eu"
+        self.assertIn(stays, us.ctl("peer invite eu --export 'b.*' --out ../again"))
+        eu.shell("mpregctl peer accept ../again --import '**' --out ../answer")
+        self.assertIn(stays, us.ctl("peer accept ../answer"))
+
+    def test_a_hub_names_the_unshare_that_still_stops_a_transit(self):
+        eu = self.eu
+        self.pair(self.first_bridge("ap").start(), eu, "--import '**' --prefix eu.")
+        eu.node.await_knows("b.get")
+        self.world.write("eu-1/peers/ap.d/policy.yaml",
+                         "{policy: ap, links: ap, export: {rules: [{id: on, match: {origin: us}, transit: true, action: accept}]}}")
+        eu.ctl("reload")
+        for stopped, shared in (("--export 'b.*'", "--transit us"), ("--transit us", "--export b.get")):
+            eu.ctl(f"unshare ap {stopped} --yes")
+            said = eu.ctl(f"share ap {shared}")
+            self.assertIn("unless still unshared", said)
+            self.assertIn(f"until you share {stopped}", said)
+            self.assertNotIn("warning", eu.ctl(f"share ap {stopped}"))
+
     def test_a_hub_refuses_to_export_an_import_without_transit(self):
         eu = self.eu
         self.pair(self.first_bridge("ap").start(), eu, "--import '**' --prefix eu.")
@@ -220,6 +374,15 @@ class TwoBridgesTest(UnsharesCase):
         self.assertNotIn("differs", second.ctl("share eu --export b.get"))
         self.assertIn("unshared-b-get", us.read(POLICY))
         self.check(ALLOWED - {"b.put"}, us, second)
+
+    def test_a_new_sibling_has_it_before_it_meets_another(self):
+        us = self.us
+        us.ctl("unshare eu --export b.put --yes")
+        self.write(us, 1000)
+        us.ctl("reload")
+        second = self.second_bridge(us)
+        us.stop()
+        self.check(ALLOWED - {"b.put"}, second.start())
 
     def test_a_sibling_stops_topics_services_and_imports_too(self):
         us, eu = self.us, self.eu

@@ -57,6 +57,7 @@ struct ctl {
     struct reason
         *refusal;    /* gets the cause when a request fails for its token or certificate; or NULL */
     long timeout_ms; /* for an answer of the admin interface; 0: CTL_HTTP_TIMEOUT_MS */
+    long *http_status;   /* gets that of each answer; or NULL */
     bool *has_timed_out; /* is set when a request gets no answer in that time; or NULL */
     struct options line; /* the reader of the verb's command line */
     struct ctl_given given[COMMAND_OPTIONS_MAX];

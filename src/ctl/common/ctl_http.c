@@ -354,6 +354,9 @@ static json_t *
 read_answer(struct ask *ask)
 {
     json_t *json = ctl_tree_parse(buf_span(&ask->body));
+    if (ask->ctl->http_status != NULL) {
+        *ask->ctl->http_status = ask->status;
+    }
     if (json == NULL && ask->status == HTTP_UPGRADE_REQUIRED) {
         (void)ctl_fail(ask->ctl, "%s is a port for nodes and clients; see --admin", ask->base);
         return NULL;

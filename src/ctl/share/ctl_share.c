@@ -157,11 +157,14 @@ edit(struct sharing *sharing)
     for (size_t i = 0; sharing->shares && sharing->knows_rules && i < sharing->item_count; i++) {
         struct share_item *item = &sharing->items[i];
         share_warn_of_transit(sharing, item);
-        (void)policy_edit_explain(&sharing->edit, item->requested);
+        item->is_accepted = policy_edit_explain(&sharing->edit, item->requested);
         item->is_partial = remark[0] != '\0';
-        if (item->is_partial) {
+        /* To give back what the rules allow is all that the end of an unshare is for. */
+        if (item->is_partial && !(item->is_accepted && item->terms.adds_no_rule)) {
             share_warn(sharing, "%s: %s", share_option(&item->scope).text, remark);
         }
+        item->is_passed_on =
+            item->scope.direction == POLICY_EXPORT && share_passes_on(sharing, &item->scope);
     }
     return true;
 }
@@ -361,7 +364,7 @@ describe_result(const struct sharing *sharing, enum peering_reload result)
     }
     return result != PEERING_RELOADED ? "The bridge does not answer. The change is stored, and "
                                         "takes effect when it is started or wakes up.\n"
-           : sharing->shares          ? "The unshare is lifted.\n"
+           : sharing->shares          ? "The change is in effect.\n"
                                       : SHARE_HOLDS_LINE;
 }
 
@@ -393,7 +396,7 @@ static bool
 is_incomplete(const struct sharing *sharing, const struct reason *lacking, const json_t *results)
 {
     bool is_short = (lacking->text[0] != '\0' && (sharing->peer->ctl->all || !sharing->shares)) ||
-                    sharing->state.is_unsaved ||
+                    sharing->state.is_unsaved || sharing->state.is_unread ||
                     (sharing->allows_others && share_has_obstacle(sharing));
     for (size_t i = 0; !sharing->shares && i < sharing->item_count; i++) {
         is_short = is_short || sharing->items[i].is_partial;
@@ -504,6 +507,20 @@ may_need_file(const struct sharing *sharing)
     return may;
 }
 
+/* Refuse a share that lifts nothing, and that no rule lets have an effect. */
+static bool
+check_purpose(const struct sharing *sharing)
+{
+    bool has = !sharing->shares || !sharing->knows_rules || share_has_obstacle(sharing) ||
+               json_array_size(sharing->links) > 0;
+    for (size_t i = 0; i < sharing->item_count; i++) {
+        has = has || sharing->items[i].is_accepted || !sharing->items[i].terms.adds_no_rule;
+    }
+    return has ||
+           peering_fail(sharing->peer, "nothing was changed: these names were unshared once, and "
+                                       "no rule accepts them; --add-rule adds one");
+}
+
 /* Work out the edit and the change of the stored unshares. */
 static bool
 plan(struct sharing *sharing)
@@ -521,7 +538,7 @@ plan(struct sharing *sharing)
     if (!share_has_obstacle(sharing) && !share_files_check(sharing) && !excuses_failure(sharing)) {
         return false;
     }
-    return share_state_plan(sharing) &&
+    return share_state_plan(sharing) && check_purpose(sharing) &&
            (!(sharing->needs_file || sharing->peer->is_dry) || check_use(sharing)) &&
            share_live_check_names(sharing);
 }
@@ -591,6 +608,10 @@ list_or_change(struct sharing *sharing)
     if (!can_pass_obstacle(sharing)) {
         return APP_FAILED;
     }
+    /* It would not read the file when it wakes up, and the edit would be left as a draft. */
+    if (!sharing->needs_file && sharing->state.is_frozen) {
+        (void)share_note_obstacle(sharing, "the bridge runs, but cannot be told to reload it");
+    }
     if (!sharing->needs_file && share_files_follow_bridge(sharing)) {
         share_items_read(sharing);
     }
@@ -606,6 +627,7 @@ attempt(struct peering *peer, struct share_dialog *dialog)
         .dialog = dialog,
         .errors = &errors,
         .allows_others = ctl_option(peer->ctl, "shared-file") != NULL,
+        .adds_rule = ctl_option(peer->ctl, "add-rule") != NULL,
         .shares = strcmp(peer->ctl->command->name, "share") == 0 };
     if (!peering_terms_are_empty(peer->terms) && !peer->is_dry) {
         peering_lock(peer);
@@ -685,9 +707,9 @@ const struct command_option ctl_share_options[] = {
     CTL_TERM_OPTIONS,
     { 0, "cache", "TIME", COMMAND_TEXT, NULL,
         "let the caller's bridge store answers for this long, if the partner agrees" },
-    { 0, "force", NULL, COMMAND_TEXT, NULL,
-        "add a rule also for names that were unshared or look imported, and ignore "
-        "guard.withdraw_max" },
+    { 0, "add-rule", NULL, COMMAND_TEXT, NULL,
+        "add a rule also for names that were unshared or look imported" },
+    { 0, "force", NULL, COMMAND_TEXT, NULL, "ignore guard.withdraw_max" },
     EDIT_OPTIONS,
     { .name = NULL },
 };

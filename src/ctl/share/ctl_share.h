@@ -16,9 +16,13 @@ struct share_item {
     struct policy_edit_state before;
     struct policy_scope requested; /* see struct policy_edit */
     bool lacks_transit;            /* the names look imported, but no rule passes them on */
-    bool is_renamed;  /* of a share: the pattern matches functions only after a rename */
-    struct reason id; /* of its stored unshare */
-    bool is_partial;  /* the wish holds only for a part of the scope */
+    bool is_renamed;   /* of a share: the pattern matches functions only after a rename */
+    struct reason id;  /* of its stored unshare */
+    bool is_unmatched; /* no present function has such a name */
+    bool is_accepted;  /* of a share: the rules accept a part of the scope */
+    bool is_passed_on; /* of a share: so does a rule for transit */
+    bool is_held;      /* of a share: another unshare may still stop some of its names */
+    bool is_partial;   /* the wish holds only for a part of the scope */
 };
 
 /* The state that a command keeps when it starts again after the operator's answer. */
@@ -37,6 +41,8 @@ struct share_state {
     json_t *told;                   /* {NAME: true} of the siblings that have confirmed it */
     struct policy_overlay *overlay; /* of the partner, before the change */
     bool writes_copies; /* false: new rules hold by themselves, as a sibling of 0.8.0 needs */
+    bool is_unread;     /* there may be some, but they cannot be read */
+    bool is_frozen;     /* a bridge that does not answer holds state_dir */
     bool is_unsaved;    /* the bridge has the change, but cannot write it to its disk */
 };
 
@@ -56,6 +62,7 @@ struct sharing {
     uint64_t digest_before; /* rules_hash of `before` */
     const json_t *changes;  /* share_effect_list() of `effect` */
     bool allows_others;     /* --shared-file */
+    bool adds_rule;         /* --add-rule */
     bool has_backlog;       /* publications wait that unshare holds back */
     bool shares;            /* false: the verb is unshare */
     const struct config_link *link;

@@ -116,7 +116,7 @@ add_item(struct sharing *sharing, const struct policy_scope *scope)
                        (item->before.has_rules || item->before.is_unshared ||
                            share_state_stops(sharing, scope)),
         .is_stopped = share_state_stops(sharing, scope),
-        .adds_no_rule = was_unshared && !peer->force,
+        .adds_no_rule = was_unshared && !sharing->adds_rule,
     };
 }
 
@@ -134,13 +134,16 @@ add_existing_transit(struct sharing *sharing, struct policy_scope scope)
     struct policy_edit_state states[POLICY_SUBJECT_COUNT];
     bool crosses = false;
     bool is_unshared = false;
+    const bool is_stored = !sharing->adds_rule && share_state_knows(sharing, &scope);
     for (scope.subject = 0; scope.subject < POLICY_SUBJECT_COUNT; scope.subject++) {
         states[scope.subject] = policy_edit_find_state(&sharing->edit, scope);
-        states[scope.subject].is_unshared |=
-            !sharing->peer->force && share_state_knows(sharing, &scope);
+        /* A stored unshare is one for all sections, but only those with a rule get anything back. */
+        states[scope.subject].is_unshared |= is_stored && states[scope.subject].has_rules;
         crosses = crosses || states[scope.subject].crosses;
         is_unshared = is_unshared || states[scope.subject].is_unshared;
     }
+    states[POLICY_FUNCTIONS].is_unshared |= is_stored && !is_unshared;
+    is_unshared |= is_stored;
     bool keeps_reach =
         (crosses || is_unshared) && (has_option[POLICY_FUNCTIONS] || has_option[POLICY_TOPICS]);
     for (scope.subject = 0; scope.subject < POLICY_SUBJECT_COUNT; scope.subject++) {

@@ -102,6 +102,7 @@ check_name(struct sharing *sharing, struct share_item *item, const json_t *funct
             share_option(scope).text, reason_escape(span_from_text(source)).text);
     } else if (!share_is_merged(sharing, scope)) {
         /* The list has only one of the functions that are merged under a name, so it proves nothing of those. */
+        item->is_unmatched = true;
         share_warn(sharing, "%s matches no function that %s now", share_option(scope).text,
             scope->direction == POLICY_EXPORT ? "our cluster has" : "the partner offers");
     }
@@ -179,7 +180,7 @@ check_not_imported(struct sharing *sharing, struct share_item *item, const json_
         "%s matches an import from %s, but it exports only what our own cluster has; use "
         "--transit %s, or a rule with transit: true",
         share_option(scope).text, origin.text, origin.text);
-    if (scope->subject == POLICY_FUNCTIONS && !item->terms.adds_no_rule && !sharing->peer->force &&
+    if (scope->subject == POLICY_FUNCTIONS && !item->terms.adds_no_rule && !sharing->adds_rule &&
         !item->before.has_rules && !has_own_function(sharing, scope, functions)) {
         return peering_fail(sharing->peer, "nothing was changed: %s", text.text);
     }

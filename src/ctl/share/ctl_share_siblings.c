@@ -170,6 +170,7 @@ write_command(const struct sharing *sharing, struct buf *words)
         }
     }
     buf_add_text(words, ctl_flag(peer->terms, "replies") ? " --replies" : "");
+    buf_add_text(words, sharing->adds_rule ? " --add-rule" : "");
     buf_add_text(words, peer->force ? " --force" : "");
     buf_add_text(words, sharing->allows_others ? " --shared-file" : "");
     buf_add_u8(words, '\0');

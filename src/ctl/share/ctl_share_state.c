@@ -17,38 +17,52 @@
 
 /* ---- Reading ---- */
 
-/* Takes `other`. */
 static void
-merge_into(json_t **set, json_t *other)
+note_unread(struct sharing *sharing, const char *why)
 {
-    json_t *merged = unshares_merge(*set, other);
-    CHECK(merged != NULL);
-    json_decref(other);
-    json_decref(*set);
-    *set = merged;
+    sharing->state.is_unread = true;
+    share_warn(sharing, "the stored unshares are unknown, so %s: %s",
+        sharing->shares ? "any of them still holds" : "this one is only a rule in the file", why);
 }
 
-/* What a stopped bridge will have at its start. NULL: this user cannot leave anything for it. */
-static json_t *
-read_stopped(const char *state_dir)
+/* Those that a bridge which does not answer will have when it runs. */
+static void
+read_stopped(struct sharing *sharing)
 {
+    const char *state_dir = sharing->peer->config->state_dir;
     struct state_db db = { .directory = state_dir };
-    if (state_dir == NULL || access(state_dir, R_OK | W_OK | X_OK) != 0) {
-        return NULL;
+    if (state_dir == NULL) {
+        return;
     }
-    json_t *set = NULL;
-    json_t *stored = json_object();
+    if (access(state_dir, R_OK | W_OK | X_OK) != 0) {
+        if (errno != ENOENT) {
+            note_unread(sharing, ctl_path("%s: %s", state_dir, strerror(errno)).text);
+        }
+        return;
+    }
+    sharing->state.set = bundle_read_waiting_unshares(state_dir);
+    sharing->state.is_frozen = state_db_is_in_use(&db);
     /* An unshare needs none of the earlier ones, and a share that misses one leaves it in force. */
     (void)(state_db_exists(&db) && state_db_open_snapshot(&db) &&
-           bundle_read_setting(&db, "unshares", stored));
+           bundle_read_unshares(&db, sharing->state.set));
     state_db_close(&db);
-    merge_into(&set, stored);
-    json_t *files = inbox_read(state_dir);
-    UNSHARES_EACH (files, path, settings) {
-        merge_into(&set, json_incref(json_object_get(settings, "unshares")));
+}
+
+static void
+read_running(struct sharing *sharing)
+{
+    long status = 0;
+    struct ctl bridge = *sharing->bridge;
+    bridge.http_status = &status;
+    /* A sibling may know an unshare that this bridge has not learnt yet. */
+    json_decref(sharing->shares ? ctl_siblings_list(sharing->bridge) : NULL);
+    json_t *answer = ctl_get(&bridge, "/v1/unshares", NULL);
+    sharing->state.set = json_incref(ctl_at(answer, "unshares"));
+    json_decref(answer);
+    /* A bridge of 0.8.0 has no such page, and no stored unshares. */
+    if (sharing->state.set == NULL && status != 404) {
+        note_unread(sharing, "the bridge has not listed them; repeat the command");
     }
-    json_decref(files);
-    return set;
 }
 
 /* Whether a sibling has answered that cannot learn unshares. It asks none of them anew. */
@@ -71,13 +85,9 @@ share_state_read(struct sharing *sharing)
     state->change = json_object();
     state->told = json_object();
     if (sharing->bridge != NULL) {
-        /* A sibling may know an unshare that this bridge has not learnt yet. */
-        json_decref(sharing->shares ? ctl_siblings_list(sharing->bridge) : NULL);
-        json_t *answer = ctl_get(sharing->bridge, "/v1/unshares", NULL);
-        state->set = json_incref(ctl_at(answer, "unshares"));
-        json_decref(answer);
+        read_running(sharing);
     } else if (!sharing->peer->files_only) {
-        state->set = read_stopped(sharing->peer->config->state_dir);
+        read_stopped(sharing);
     }
     state->writes_copies =
         state->set != NULL && (sharing->bridge == NULL || !has_older_sibling(sharing));
@@ -186,6 +196,22 @@ plan_partner(struct sharing *sharing, const char *partner)
     }
 }
 
+/* An unshare that holds for an origin where the item has a pattern, or the reverse, and so may stop some of its names; or NULL. */
+static const json_t *
+find_crosswise(const json_t *partner, const struct share_item *item)
+{
+    UNSHARES_EACH (item->is_passed_on ? partner : NULL, id, unshare) {
+        const struct policy_scope scope = unshare_scope(unshare);
+        if (!unshare_is_lifted(unshare) && scope.direction == POLICY_EXPORT &&
+            (item->scope.origin == NULL
+                    ? scope.origin != NULL
+                    : scope.origin == NULL && scope.subject == item->scope.subject)) {
+            return unshare;
+        }
+    }
+    return NULL;
+}
+
 /* After a share: name an unshare that still holds for each item. false: it holds for all of one, and the command does not lift it. */
 static bool
 check_remaining(struct sharing *sharing)
@@ -197,6 +223,7 @@ check_remaining(struct sharing *sharing)
         struct share_item *item = &sharing->items[i];
         const json_t *whole = find_stopping(partner, &item->scope, false);
         const json_t *unshare = whole != NULL ? whole : find_stopping(partner, &item->scope, true);
+        unshare = unshare != NULL ? unshare : find_crosswise(partner, item);
         if (unshare == NULL) {
             continue;
         }
@@ -205,7 +232,7 @@ check_remaining(struct sharing *sharing)
         reason_set(&text, "%s: the %s was %s, and stays so until you share %s",
             share_option(&item->scope).text, unshare_describe_names(unshare).text,
             unshare_describe_author(unshare).text, share_option(&scope).text);
-        item->is_partial = true;
+        item->is_held = true;
         share_warn(sharing, "%s", text.text);
         is_good = whole == NULL || share_state_changes(sharing) ||
                   peering_fail(sharing->peer, "nothing was changed: %s%s", text.text,

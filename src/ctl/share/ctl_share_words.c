@@ -66,12 +66,16 @@ share_items_print(struct sharing *sharing)
                                   ? ", only if it meets the rules' conditions"
                                   : ", in part");
         }
+        reason_add(&what, "%s", item->is_held && passes ? ", unless still unshared" : "");
+        reason_add(&what, "%s",
+            item->is_unmatched && !sharing->shares ? ", but no function has such a name now" : "");
         reason_add(&what, "%s", item->lacks_transit ? ", only of our own cluster" : "");
         reason_add(&what, "%s", item->terms.replies ? ", with replies" : "");
         add_time(&what, "kept", item->terms.keep);
         add_time(&what, "cached", item->terms.cache);
         ctl_print_line("%s %s %s: %s",
-            sharing->shares ? (passes ? "Now" : "Still not") : (passes ? "No longer" : "Was not"),
+            sharing->shares ? (passes ? "Now" : "Still not")
+                            : (passes && !item->is_unmatched ? "No longer" : "Not"),
             way, sharing->link->name, what.text);
     }
 }
