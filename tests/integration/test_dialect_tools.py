@@ -161,8 +161,9 @@ class RunningBridgeTest(HostsCase):
         self.assertIn("until you share --export app.add", eu.ctl("share us --export add --yes", 1))
         path = pathlib.Path(eu.path("peers/us.d/policy.yaml"))
         rules = path.read_text(encoding="utf-8")
+        own_rules = rules.replace("id: unshared-", "id: own-")  # asserts ignore the copy of an unshare
         for claim, code in (("always", 1), ("never", 0)):
-            path.write_text(f"{rules}assert:\n  - {claim}: {{export: {{function: add}}}}\n", encoding="utf-8")
+            path.write_text(f"{own_rules}assert:\n  - {claim}: {{export: {{function: add}}}}\n", encoding="utf-8")
             eu.ctl("reload", code)
         path.write_text(rules, encoding="utf-8")
         eu.ctl("reload")
