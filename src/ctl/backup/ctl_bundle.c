@@ -187,7 +187,7 @@ bundle_read_waiting_unshares(const char *state_dir)
     json_t *set = json_object();
     json_t *files = inbox_read(state_dir);
     UNSHARES_EACH (files, path, settings) {
-        merge_unshares(set, json_object_get(settings, "unshares"));
+        merge_unshares(set, ctl_at(settings, "unshares"));
     }
     json_decref(files);
     return set;
@@ -220,8 +220,7 @@ bundle_read_decisions(struct state_db *db, json_t *decisions)
         done = done && bundle_read_setting(db, name, value);
     }
     /* A restore opens no link that its output lists as disabled. */
-    json_object_foreach(
-        json_object_get(json_object_get(decisions, "partner_blocks"), "set"), name, value)
+    json_object_foreach(ctl_at(decisions, "partner_blocks.set"), name, value)
     {
         (void)json_object_del(value, "ended");
     }
@@ -231,9 +230,8 @@ bundle_read_decisions(struct state_db *db, json_t *decisions)
 bool
 bundle_has_decisions(const json_t *decisions)
 {
-    return json_object_size(json_object_get(decisions, "disabled_links")) +
-               json_object_size(
-                   json_object_get(json_object_get(decisions, "partner_blocks"), "set")) +
-               json_object_size(json_object_get(decisions, "unshares")) >
+    return json_object_size(ctl_at(decisions, "disabled_links")) +
+               json_object_size(ctl_at(decisions, "partner_blocks.set")) +
+               json_object_size(ctl_at(decisions, "unshares")) >
            0;
 }

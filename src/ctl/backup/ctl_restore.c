@@ -372,8 +372,7 @@ plan_blocks(struct restore *restore)
     if (restore->decisions != NULL) {
         (void)json_object_update(blocks, restore->blocked);
         (void)json_object_update(blocks, restore->lost);
-        (void)json_object_update(
-            json_object_get(restore->decisions, "disabled_links"), restore->lost);
+        (void)json_object_update(ctl_at(restore->decisions, "disabled_links"), restore->lost);
         (void)json_object_clear(restore->lost);
     }
 }

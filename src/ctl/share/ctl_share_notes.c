@@ -75,6 +75,6 @@ share_effect_add(json_t *effect, const json_t *differences)
 {
     if (json_object_size(differences) > 0) {
         (void)json_object_update_missing_new(effect, json_pack("{s:[]}", "links"));
-        (void)json_array_extend(json_object_get(effect, "links"), ctl_at(differences, "links"));
+        (void)json_array_extend(ctl_at(effect, "links"), ctl_at(differences, "links"));
     }
 }

@@ -156,7 +156,7 @@ find_stopping(const json_t *partner, const struct policy_scope *scope, bool in_p
     UNSHARES_EACH (partner, id, unshare) {
         if (unshare_stops(unshare, scope, in_part) ||
             (spelling.text[0] != '\0' && unshare_stops(unshare, &other, in_part) &&
-                json_object_get(json_object_get(unshare, "except"), scope->pattern) == NULL)) {
+                json_object_get(ctl_at(unshare, "except"), scope->pattern) == NULL)) {
             return unshare;
         }
     }
