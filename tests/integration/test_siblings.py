@@ -73,7 +73,7 @@ class Siblings(Federations):
             f"tls: {{cert_file: {name}.pem, key_file: {name}.key, ca_file: ca.pem}}\n"
             f"peers_dir: {name}.peers\nstate_dir: {name}.state\nlog: {{format: json}}\n"
             f"admin: {{listen: '127.0.0.1:{ports[1]}', tokens: [{{name: anna, token_file: token, role: change}}]}}\n"
-            "alerts: {rules: [{name: slow, when: siblings, for: 1h}, {name: differ, when: siblings, for: 0s}]}\n"), ports, self.CLUSTER)
+            "alerts: {disabled_rules: [siblings-differ], rules: [{name: slow, when: siblings, for: 1h}, {name: differ, when: siblings, for: 0s}]}\n"), ports, self.CLUSTER)
         self.processes.append(bridge)
         return bridge
 
