@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A bridge beside a real MPREG 0.3 server that has tls_cert_file, with the settings that the manual gives."""
+"""A bridge beside a real MPREG 0.3 server that has tls_cert_file, with the settings that the manual gives. Needs REFERENCE_0_3."""
 import json
 import pathlib
 import ssl
