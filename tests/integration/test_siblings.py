@@ -73,7 +73,7 @@ class Siblings(Federations):
             f"tls: {{cert_file: {name}.pem, key_file: {name}.key, ca_file: ca.pem}}\n"
             f"peers_dir: {name}.peers\nstate_dir: {name}.state\nlog: {{format: json}}\n"
             f"admin: {{listen: '127.0.0.1:{ports[1]}', tokens: [{{name: anna, token_file: token, role: change}}]}}\n"
-            "alerts: {disabled_rules: [siblings-differ], rules: [{name: slow, when: siblings, for: 1h}, {name: differ, when: siblings, for: 0s}]}\n"), ports, self.CLUSTER)
+            "alerts: {rules: [{name: siblings-differ, when: siblings, for: 1h}, {name: differ, when: siblings, for: 0s}]}\n"), ports, self.CLUSTER)
         self.processes.append(bridge)
         return bridge
 
@@ -184,7 +184,7 @@ class ViewsTest(SiblingsCase):
         self.assertEqual(self.differences(), expected)
         self.assertIn(expected[0], self.ctl(2, "doctor"))
         self.assertEqual(world.one.metric("mpreg_sibling_differences"), 2)
-        await_that("only the rule without a delay fires", lambda: states() == {"differ": "firing", "slow": "pending"})
+        await_that("only the rule without a delay fires", lambda: states() == {"differ": "firing", "siblings-differ": "pending"})
         world.write_policy("us-2", "europe")
         world.write_link("us-2", "europe")
         self.ctl(0, "reload", bridge=world.two)
