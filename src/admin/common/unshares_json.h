@@ -78,7 +78,7 @@ void unshares_add(
  */
 bool unshares_lift(const struct unshares_command *command, const struct policy_scope *scope);
 
-/* What `after` has decided and `before` lacks, as a new array of {partner, author, text}. */
+/* The unshares and lifts of `after` that `before` lacks, as a new array of {partner, author, text}. */
 MUST_CHECK json_t *unshares_list_news(const json_t *before, const json_t *after);
 
 /* The unshares that hold, as a new array of {partner, rule, names, author, bridge, at}. */

@@ -174,7 +174,7 @@ struct monitor {
 /* After each step of the program: note the totals if the history has begun a new round. */
 void monitor_notice(struct monitor *monitor);
 
-/* What a path is to the monitoring pages. */
+/* The kind of monitoring page that a path names. */
 enum monitor_kind {
     MONITOR_KIND_READING = 0,
     MONITOR_KIND_CHANGE, /* POST */

@@ -106,7 +106,7 @@ void bridge_shadow_refresh(struct bridge *bridge, struct now now);
 struct rib_comparison bridge_comparison(
     const struct bridge *bridge, uint32_t link, enum policy_subject subject);
 
-/* What other stored unshares would change on one link. */
+/* The effect on one link if the stored unshares were replaced. */
 struct overlay_preview {
     struct rib_comparison sections[POLICY_SUBJECT_COUNT];
     bool needs_force; /* more names vanish than guard.withdraw_max allows */

@@ -42,7 +42,7 @@ round_to(double value, int digit_count)
     return rounded;
 }
 
-/* Of a positive value. Any text of up to DBL_DIG digits survives a normal double, so fewer need no trial. */
+/* The shortest decimal of a positive value. Any text of up to DBL_DIG digits survives a normal double, so fewer need no trial. */
 static struct decimal
 find_shortest(double value)
 {

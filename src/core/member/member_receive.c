@@ -469,7 +469,7 @@ receive_beside_peers(struct member *member, const struct event *event)
         feeds_receive(member, event->conn, answer.u);
         return;
     }
-    /* That closes the feed's connection, so no answer behind the refusal confirms anything. */
+    /* Noting a drain closes the feed's connection, so no answer behind the refusal confirms anything. */
     const struct peer *fed = feeds_find_peer(member, event->conn);
     if (fed != NULL) {
         drain_note_refusal(member, peer_text_span(&fed->url));

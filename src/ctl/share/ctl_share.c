@@ -608,7 +608,7 @@ list_or_change(struct sharing *sharing)
     if (!can_pass_obstacle(sharing)) {
         return APP_FAILED;
     }
-    /* It would not read the file when it wakes up, and the edit would be left as a draft. */
+    /* A frozen bridge would not read the file when it wakes up, and the edit would be left as a draft. */
     if (!sharing->needs_file && sharing->state.is_frozen) {
         (void)share_note_obstacle(sharing, "the bridge runs, but cannot be told to reload it");
     }

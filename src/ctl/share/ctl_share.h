@@ -135,7 +135,7 @@ share_state_changes(const struct sharing *sharing)
     return json_object_size(sharing->state.change) > 0;
 }
 
-/* What the running bridge expects of the change, as a new answer; or NULL. */
+/* The running bridge's preview of the change, as a new reference; or NULL. */
 MUST_CHECK json_t *share_state_preview(const struct sharing *sharing);
 
 /* Give the change to the bridge, or leave it in state_dir. */

@@ -25,7 +25,7 @@ note_unread(struct sharing *sharing, const char *why)
         sharing->shares ? "any of them still holds" : "this one is only a rule in the file", why);
 }
 
-/* Those that a bridge which does not answer will have when it runs. */
+/* Read the unshares that a stopped or frozen bridge will have when it runs. */
 static void
 read_stopped(struct sharing *sharing)
 {

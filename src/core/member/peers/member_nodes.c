@@ -4,7 +4,7 @@
 #include "core/member/member_state.h"
 #include "core/member/topics/feeds.h"
 
-/* It takes no call now, but may soon. */
+/* Whether the member restarts or is drained, so that calls may wait for it. */
 static bool
 is_pausing(const struct roster_node *node)
 {

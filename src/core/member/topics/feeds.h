@@ -57,7 +57,7 @@ struct feed_publication {
 /* false: feeds_send() would return MEMBER_CALL_NOT_CONNECTED for FEED_IMPATIENT. */
 bool feeds_can_reach(struct member *member, struct span node_id);
 
-/* Since when this server is connected, but takes no publication for now, as when it is drained. .ns 0: that is not so. */
+/* Since when this connected server has taken no publications, as when it is drained. .ns 0: it is not paused. */
 struct instant feeds_paused_at(const struct member *member, struct span node_id);
 
 MUST_CHECK enum member_call_result feeds_send(
