@@ -3153,7 +3153,7 @@ components:
             lost_by:
               description: the step that leaves it none
               type: [string, "null"]
-              enum: [overlap, function_id, catalog, idempotent, health, preference, weight, version, resources, hops, cost, round_trip, bridge, link, route, null]
+              enum: [overlap, function_id, catalog, idempotent, health, preference, weight, hub, version, resources, hops, cost, round_trip, bridge, link, route, null]
             classes: {type: integer, description: how many classes of providers get that part together}
 
     Function:
@@ -4244,7 +4244,7 @@ components:
             type: object
             required: [id, text]
             properties:
-              id: {type: string, enum: [one_origin, own_function, many_classes, transit_version, transit_weight, blocked_path], description: which limit}
+              id: {type: string, enum: [many_classes, blocked_path], description: which limit}
               text: {type: string, description: the limit in words}
 
     File:

@@ -27,6 +27,13 @@ struct buf {
 void buf_init(struct buf *buf, struct mem *mem, size_t size_max);
 void buf_destroy(struct buf *buf);
 
+/* A buffer in the caller's memory. It cannot grow, and is not destroyed. */
+static inline struct buf
+buf_over(uint8_t *memory, size_t size)
+{
+    return (struct buf){ .data = memory, .room = size, .size_max = size };
+}
+
 /* Empty it and forget an overflow; the memory is kept. */
 void buf_reset(struct buf *buf);
 

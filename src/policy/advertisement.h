@@ -34,6 +34,8 @@ struct advertisement {
     struct function_identity identity;
     /* The namespace before this name in our own cluster, as `app` in `app.add` (spelling.h); or empty. Links never carry it. */
     struct span namespace;
+    /* In transit: the id that it leaves under if no rule sets one (bridge/rib/rib_shared_id.c); or empty. */
+    struct span shared_id;
     struct text_list tags;
     struct text_list resources;
     struct span scope;
@@ -51,6 +53,7 @@ struct advertisement {
     uint64_t ttl_ns;           /* remaining, never an absolute time (clocks differ) */
     struct span spec_digest;   /* of its spec, as its own cluster says; or empty */
     struct span spec;          /* what it takes (function_share.h); empty: nobody said */
+    struct span steering;      /* the keys of the hubs on its path (steering.h) */
     struct span other_classes; /* of providers that differ from the above (provider_class.h) */
 };
 

@@ -298,6 +298,7 @@ struct policy_verdict {
     struct advertisement out; /* POLICY_ACCEPT: rewritten; borrows from the input and the arena */
     uint32_t weight;          /* POLICY_ACCEPT: of the rule */
     bool has_weight;          /* POLICY_ACCEPT: the rule writes it */
+    bool has_preference;      /* POLICY_ACCEPT: likewise */
     bool uncompressed;        /* POLICY_ACCEPT: of the rule */
     bool replies;             /* POLICY_ACCEPT: of the rule */
 };

@@ -363,6 +363,7 @@ accept(struct judge *judge, struct policy_verdict *verdict)
     verdict->retries = judge->rule->actions->retries;
     verdict->weight = judge->rule->weight;
     verdict->has_weight = judge->rule->has_weight;
+    verdict->has_preference = judge->rule->rewrites->has_preference;
     verdict->uncompressed = judge->rule->actions->uncompressed;
     verdict->replies = judge->rule->actions->replies;
     verdict->out = out;

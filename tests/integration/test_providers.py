@@ -239,23 +239,20 @@ class ExplainTest(unittest.TestCase):
         self.assertRegex(text, r"(?s)id: v3.*function: next\.f\b.*id: v2.*function: \[f\].*preference: 50.*id: all")
         self.assertNotRegex(text, "id: (unused|other-id)")
 
-    def test_it_names_the_two_limits_of_a_hub(self):
+    def test_a_site_gets_each_origin_that_it_allows(self):
         world = self.open({"ap0": [{"name": "f"}], "eu0": [{"name": "f"}, {"name": "g"}], "hub0": [{"name": "g"}]})
         world.set_policy(BORDERS[1], [{"id": "first", "match": {"origin": "ap"}, "set": {"preference": 200}, "action": "accept"}, ALL])
+        self.await_words("shop", "f", "it loses by hub")
+        self.assertEqual([world.tally("f", 4), world.tally("g", 4)], [{"ap0": 4}, {"hub0": 4}])
         world.set_policy(BORDERS[3], [{**ALL, "match": {"origin": "eu"}}])
-        self.await_words("hub", "f", "1.0.0 of eu is not announced, because a hub announces one origin")
-        self.await_words("hub", "g", "1.0.0 of eu is not announced, because this cluster has the function itself")
-        self.await_words("shop", "f", "A hub announces one origin of a function, here ap")
-        world.set_policy(BORDERS[3], [{**ALL, "match": {"function": "g"}}])
-        self.assertNotIn("one origin", world.say("shop", "explain", "f"))
+        await_that("eu serves both", lambda: [world.tally("f", 4), world.tally("g", 4)] == [{"eu0": 4}] * 2)
 
-    def test_it_says_what_the_weights_of_a_hub_decide(self):
-        world = self.open({"ap0": [{"name": "f", "version": "1.0.1"}, {"name": "g"}], "eu0": [{"name": "f"}, {"name": "g"}]})
-        world.set_policy(BORDERS[1], [{"id": "spare", "match": {"origin": "ap"}, "set": {"weight": 0}, "action": "accept"}, ALL])
-        self.await_words("hub", "g", "it loses by weight")
-        self.assertNotRegex(world.say("hub", "explain", "g"), "standby|first of|keeps the version")
-        self.await_words("hub", "g", "Weights split calls in transit only")
-        self.await_words("hub", "f", "A call in transit keeps the version")
+    def test_a_site_shows_and_gets_the_shares_of_the_hubs_weights(self):
+        world = self.open({"ap0": [{"name": "f", "version": "1.0.1"}], "eu0": [{"name": "f"}]})
+        world.set_policy(BORDERS[1], [{"id": "canary", "match": {"origin": "ap"}, "set": {"weight": 25}, "action": "accept"}, ALL])
+        for words in ("20 % by weight", "80 % by weight"):
+            self.await_words("shop", "f", words)
+        self.assertAlmostEqual(world.tally("f", 50)["ap0"], 10, delta=2)
 
     def test_it_gives_no_share_to_a_class_that_lacks_the_tag_idempotent(self):
         world = self.open({"eu0": [{"name": "f", "tags": ["idempotent"]}], "eu1": [{"name": "f"}]})

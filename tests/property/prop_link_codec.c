@@ -186,7 +186,8 @@ draw_purge(struct world *world, struct link_purge *purge)
 {
     struct link_withdraw like;
     draw_withdraw(world, &like);
-    *purge = (struct link_purge){ like.route_ids, like.route_count, like.sequence % 2 == 0 };
+    *purge = (struct link_purge){ like.route_ids, like.route_count, (uint32_t)(like.sequence % 3),
+        like.sequence % 2 == 0 };
 }
 
 static void

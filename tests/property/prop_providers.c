@@ -4,29 +4,19 @@
  * reloaded and servers are replaced. A seed has 20 functions, each with its own rules.
  *
  * A call reaches only an allowed provider, succeeds if there is one, takes the highest preference,
- * and is charged to that provider's rules. Only a second origin at the hub excuses a miss, and the
- * hub must then name it. The explainer, the shares and the prover must agree with the model.
+ * and is charged to that provider's rules. The explainer, the shares and the prover must agree with the model.
  */
 #include "base/prng.h"
 #include "bridge/calls/calls_view.h"
-#include "bridge/rib/rib_classes.h"
 #include "policy/policy_explain.h"
 #include "policy/prove/policy_prove.h"
-#include "tests/support/class_world.h"
 #include "tests/support/property.h"
-#include "tests/support/provider_model.h"
+#include "tests/support/provider_terms.h"
 
 #define FUNCTIONS 20u
 #define ROUNDS    4u
 #define CALLS     4u
 
-static const struct span tags[] = { T("red"), T("blue") };
-static const struct span scopes[] = { T("zone"), T("region") };
-static const struct span digests[] = { T(DIGEST("0")), T(DIGEST("1")) };
-static const struct span versions[] = { T("1.0.0"), T("2.0.0") };
-static const struct span constraints[] = { T("<2.0.0"), T(">=2.0.0") };
-static const struct span origins[] = { T("eu"), T("ap"), T("hub") };
-static const struct span gpu = T("gpu");
 static const uint32_t servers[] = { 0, 1, 2, 3, AT_AP, AT_AP + 1, AT_HUB };
 
 static const struct path {
@@ -62,7 +52,7 @@ static struct arena scratch;
 static uint32_t server_count;
 static bool has_failed;
 static struct {
-    uint64_t functions, calls, served, excused;
+    uint64_t functions, calls, served;
 } totals;
 
 static uint8_t
@@ -86,41 +76,7 @@ expect(bool holds, const struct function *function, const char *error)
 static enum policy_direction
 direction_of(enum border border)
 {
-    return border == HUB_IMPORT || border == SHOP_IMPORT ? POLICY_IMPORT : POLICY_EXPORT;
-}
-
-static void
-append(struct text_list *list, struct span text)
-{
-    *list = text_list_append(&rig.wire.arena, list, text);
-}
-
-static void
-add_condition(struct policy_rule_source *rule, enum trait trait, uint8_t value)
-{
-    switch (trait) {
-    case RED:
-    case BLUE:
-        append(value ? &rule->tags.all : &rule->tags.none, tags[trait]);
-        break;
-    case SCOPE:
-        append(&rule->scopes, scopes[value]);
-        break;
-    case SIGNATURE:
-        append(&rule->spec_digests, digests[value]);
-        break;
-    case VERSION:
-        rule->version = constraints[value];
-        break;
-    case GPU:
-        append(value ? &rule->resources.any : &rule->resources.none, gpu);
-        break;
-    case ORIGIN:
-        append(&rule->origins, origins[value]);
-        break;
-    case TRAIT_COUNT:
-        break;
-    }
+    return is_import(border) ? POLICY_IMPORT : POLICY_EXPORT;
 }
 
 static struct policy_rule_source
@@ -151,26 +107,6 @@ source_of(enum border border)
     source.rules[direction_of(border)] = sources[border];
     source.rule_count[direction_of(border)] = FUNCTIONS * MODEL_RULES;
     return source;
-}
-
-static const char *
-text_of(struct span terminated)
-{
-    return (const char *)terminated.data;
-}
-
-static struct provider
-write_provider(const struct function *function, struct traits traits)
-{
-    const uint8_t *of = traits.of;
-    return (struct provider){
-        .facts = { .name = text_of(function->names[0]),
-            .version = text_of(versions[of[VERSION]]),
-            .tags = { &tags[!of[RED]], (uint32_t)of[RED] + of[BLUE] },
-            .resources = { &gpu, of[GPU] } },
-        .scope = text_of(scopes[of[SCOPE]]),
-        .digest = text_of(digests[of[SIGNATURE]]),
-    };
 }
 
 /* Drawing. */
@@ -222,7 +158,7 @@ redeploy(struct function *function, uint32_t server)
 {
     struct traits *traits = &function->providers[server];
     if (function->is_served[server]) {
-        world_provide(server, write_provider(function, *traits), false);
+        world_provide(server, write_provider(function->names[0], *traits), false);
     }
     for (uint32_t trait = 0; trait < ORIGIN; trait++) {
         traits->of[trait] = draw(trait < VERSION ? 2 : 5) == 0;
@@ -230,7 +166,7 @@ redeploy(struct function *function, uint32_t server)
     traits->of[ORIGIN] = (uint8_t)(EU - site_of(server));
     function->is_served[server] = server == AT_HUB ? draw(8) == 0 : draw(5) > 0;
     if (function->is_served[server]) {
-        world_provide(server, write_provider(function, *traits), true);
+        world_provide(server, write_provider(function->names[0], *traits), true);
     }
 }
 
@@ -262,26 +198,6 @@ preference_of(const struct way *way, bool is_renamed)
     return way->journey.is_allowed && last->renames == is_renamed ? last->preference : 0;
 }
 
-/* The limit of a hub by which `other` may hide the allowed provider of `way`. */
-static enum rib_hiding
-may_hide(const struct way *other, const struct way *way)
-{
-    const struct journey *mine = &way->journey;
-    const struct journey *its = &other->journey;
-    if (way->path->length < 4 || other->path->origin == way->path->origin ||
-        other->path->borders[0] == AP_TO_SHOP ||
-        its->seen[0].of[VERSION] != mine->seen[0].of[VERSION]) {
-        return RIB_NOT_HIDDEN;
-    }
-    bool leaves_alike = its->length == other->path->length &&
-                        its->seen[its->length - 1].of[GPU] == mine->seen[3].of[GPU];
-    if (other->path->origin == HUB) {
-        return leaves_alike || its->seen[0].of[GPU] >= mine->seen[2].of[GPU] ? RIB_HIDDEN_BY_OWN
-                                                                             : RIB_NOT_HIDDEN;
-    }
-    return leaves_alike ? RIB_HIDDEN_BY_ORIGIN : RIB_NOT_HIDDEN;
-}
-
 /* The accepted imports of a name, one after the other. */
 static const struct rib_import *
 import_at(enum site site, struct span name, uint32_t index)
@@ -296,24 +212,6 @@ import_at(enum site site, struct span name, uint32_t index)
         }
     }
     return NULL;
-}
-
-static bool
-is_excused(const struct function *function, const struct way *way)
-{
-    const struct rib_import *import;
-    for (uint32_t i = 0; (import = import_at(HUB, function->names[0], i)) != NULL; i++) {
-        enum rib_hiding named = rib_find_hiding(bridge_at(HUB)->rib, import, 0, &scratch);
-        bool is_its =
-            span_equal(rib_import_in(import).origin, origins[way->journey.seen[0].of[ORIGIN]]);
-        for (const struct way *other = function->ways; other < function->ways_end; other++) {
-            if (is_its && named != RIB_NOT_HIDDEN && named == may_hide(other, way)) {
-                totals.excused++;
-                return true;
-            }
-        }
-    }
-    return false;
 }
 
 /* Replace each of `counts` by what its rule has admitted beyond it. */
@@ -398,7 +296,7 @@ check_call(const struct function *function, bool is_renamed, bool is_settled)
     if (is_settled) {
         expect(server == FAILED || reached > 0, function, "a call was charged to other rules");
         for (const struct way *way = function->ways; way < function->ways_end; way++) {
-            expect(preference_of(way, is_renamed) <= reached || is_excused(function, way), function,
+            expect(preference_of(way, is_renamed) <= reached, function,
                 server == FAILED ? "a call has failed" : "a call has missed a higher preference");
         }
         check_shares(function, is_renamed, reached);
@@ -413,7 +311,7 @@ check_tools(const struct function *function, const struct way *way, uint32_t ste
     const enum border border = way->path->borders[step];
     const struct traits traits = way->journey.seen[step];
     const struct model_rule *rule = way->journey.rules[step];
-    const struct provider provider = write_provider(function, traits);
+    const struct provider provider = write_provider(function->names[0], traits);
     const struct advertisement one = {
         .identity = rib_rig_identity(provider.facts.name, NULL, provider.facts.version),
         .tags = provider.facts.tags,
@@ -525,10 +423,8 @@ main(int argc, char **argv)
     };
     int status = property_main(argc, argv, properties, COUNT_OF(properties), 20);
     if (argc > 2) {
-        fprintf(stderr,
-            "%" PRIu64 " functions, %" PRIu64 " calls, %" PRIu64 " served, %" PRIu64
-            " misses excused by a hub's limits\n",
-            totals.functions, totals.calls, totals.served, totals.excused);
+        fprintf(stderr, "%" PRIu64 " functions, %" PRIu64 " calls, %" PRIu64 " served\n",
+            totals.functions, totals.calls, totals.served);
     }
     return status;
 }

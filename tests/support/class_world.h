@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * class_world.h - five engines, with servers that answer each call with their own number.
+ * class_world.h - up to six engines, with servers that answer each call with their own number.
  *
- *   eu-1, eu-2 --- hub --- shop        eu has the servers from 0 on, which both its bridges know.
- *                   |       |          ap has two servers, the hub one, and the shop one caller.
+ *   eu-1, eu-2 --- hub --- shop --- till   eu has the servers from 0 on, which both its bridges know.
+ *                   |       |              ap has two servers, the hub one, and the shop one caller.
  *                   +- ap --+
  *
  * Include it once. Failures are CHECKs, so that property tests can use it.
@@ -13,10 +13,11 @@
 
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_peers.h"
 
-enum site { SHOP, HUB, AP, EU, EU_SIBLING, SITE_COUNT };
+enum site { SHOP, HUB, AP, EU, EU_SIBLING, TILL, SITE_COUNT };
 
 /* The servers, and the outcome of a call that none has answered. */
 enum {
@@ -28,7 +29,19 @@ enum {
 };
 
 /* The policies. That of HUB_IMPORT and of SHOP_IMPORT serves two links. */
-enum border { EU_EXPORT, AP_EXPORT, HUB_IMPORT, HUB_EXPORT, AP_TO_SHOP, SHOP_IMPORT, BORDER_COUNT };
+enum border {
+    EU_EXPORT,
+    AP_EXPORT,
+    HUB_IMPORT,
+    HUB_EXPORT,
+    AP_TO_SHOP,
+    SHOP_IMPORT,
+    BORDER_COUNT,
+    /* Only with the till, which makes the shop a second hub. */
+    SHOP_EXPORT = BORDER_COUNT,
+    TILL_IMPORT,
+    ALL_BORDER_COUNT,
+};
 
 static const struct site_plan {
     const char *federation;
@@ -36,12 +49,14 @@ static const struct site_plan {
     struct rig_link links[3];
     enum border borders[3];
 } plans[SITE_COUNT] = {
-    { "shop", 2, { { "hub", "hub", NULL }, { .federation = "ap" } }, { SHOP_IMPORT, SHOP_IMPORT } },
+    { "shop", 3, { { "hub", "hub", NULL }, { .federation = "ap" }, { .federation = "till" } },
+        { SHOP_IMPORT, SHOP_IMPORT, SHOP_EXPORT } },
     { "hub", 3, { { .federation = "shop" }, { .federation = "eu" }, { .federation = "ap" } },
         { HUB_EXPORT, HUB_IMPORT, HUB_IMPORT } },
     { "ap", 2, { { "hub", "hub", NULL }, { "shop", "shop", NULL } }, { AP_EXPORT, AP_TO_SHOP } },
     { "eu", 1, { { "hub", "hub", NULL } }, { EU_EXPORT } },
     { "eu", 1, { { "hub", "hub", NULL } }, { EU_EXPORT } },
+    { "till", 1, { { "shop", "shop", NULL } }, { TILL_IMPORT } },
 };
 
 static struct rig rig;
@@ -75,6 +90,18 @@ static inline enum site
 site_of(uint32_t server)
 {
     return server < AT_AP ? EU : server < AT_HUB ? AP : HUB;
+}
+
+static inline uint32_t
+link_count_at(uint32_t site)
+{
+    return plans[site].link_count - (site == SHOP && world.site_count <= TILL);
+}
+
+static inline bool
+is_import(enum border border)
+{
+    return border == HUB_IMPORT || border == SHOP_IMPORT || border == TILL_IMPORT;
 }
 
 static inline struct span
@@ -151,22 +178,49 @@ world_join(uint32_t site, uint32_t server)
     return peer;
 }
 
-/* After rig_open() and the rig's settings. No link has a policy yet. */
+/* After rig_open() and the rig's settings: the sites before `end`. No link has a policy yet. */
 static inline void
-world_open(bool has_sibling)
+world_open_sites(enum site end)
 {
     const uint32_t probe_count = rig.probe_count;
-    world = (struct class_world){ .site_count = has_sibling ? SITE_COUNT : EU_SIBLING };
+    world = (struct class_world){ .site_count = end };
     for (uint32_t site = 0; site < world.site_count; site++) {
         rig.max_bridges = site == HUB ? 2 : 0;
         rig.probe_count = site == SHOP ? probe_count : 0;
-        rig_add_bridge(&rig, plans[site].federation, plans[site].links, plans[site].link_count);
+        rig_add_bridge(&rig, plans[site].federation, plans[site].links, link_count_at(site));
     }
     memcpy(rig.bridges[EU_SIBLING].name, "eu-2", sizeof("eu-2"));
     rig_start(&rig);
     world.caller = world_join(SHOP, FAILED);
     world_pass(1000);
-    CHECK(!has_sibling || bridge_link(bridge_at(HUB), 1)->session_count == 2);
+    CHECK(end <= EU_SIBLING || bridge_link(bridge_at(HUB), 1)->session_count == 2);
+}
+
+static inline void
+world_open(bool has_sibling)
+{
+    world_open_sites(has_sibling ? TILL : EU_SIBLING);
+}
+
+/* The next calls come from a client of this site. */
+static inline void
+world_call_from(enum site site)
+{
+    world.caller = world_join(site, FAILED);
+}
+
+/* Break the link between ap and the hub for good. */
+static inline void
+world_cut_ap(void)
+{
+    rig.bridges[HUB].unreachable = true;
+    for (uint32_t conn = 0; conn < rig.conn_count; conn++) {
+        if (rig.conns[conn].port == PORT_LINK && rig.conns[conn].bridges[0] == AP &&
+            rig.conns[conn].bridges[1] == HUB) {
+            rig_disconnect(&rig, conn, SPAN("cut"));
+        }
+    }
+    rig_run(&rig);
 }
 
 static inline void
@@ -175,7 +229,7 @@ world_set_policy(enum border border, struct policy *policy)
     for (uint32_t site = 0; site < world.site_count; site++) {
         struct policy *policies[RIG_LINKS_MAX];
         bool is_used = false;
-        for (uint32_t link = 0; link < plans[site].link_count; link++) {
+        for (uint32_t link = 0; link < link_count_at(site); link++) {
             bool is_new = plans[site].borders[link] == border;
             policies[link] = is_new ? policy : rib_policy(bridge_at(site)->rib, link);
             is_used |= is_new;
@@ -193,7 +247,8 @@ world_set_policy(enum border border, struct policy *policy)
 static inline void
 world_provide(uint32_t server, struct provider provider, bool begins)
 {
-    uint32_t end = site_of(server) == EU ? world.site_count : site_of(server) + 1;
+    uint32_t end =
+        site_of(server) == EU ? (uint32_t)min_u64(world.site_count, TILL) : site_of(server) + 1;
     for (uint32_t site = site_of(server); site < end; site++) {
         const struct rig_peer *peer = world_join(site, server);
         struct function_endpoint endpoint = rig_peer_endpoint(&rig, peer, provider.facts);
@@ -233,11 +288,10 @@ world_call(const char *function)
 static inline uint64_t
 world_charged(enum border border, struct span rule)
 {
-    enum policy_direction direction =
-        border == HUB_IMPORT || border == SHOP_IMPORT ? POLICY_IMPORT : POLICY_EXPORT;
+    enum policy_direction direction = is_import(border) ? POLICY_IMPORT : POLICY_EXPORT;
     uint64_t count = 0;
     for (uint32_t site = 0; site < world.site_count; site++) {
-        for (uint32_t link = 0; link < plans[site].link_count; link++) {
+        for (uint32_t link = 0; link < link_count_at(site); link++) {
             const struct call_limit *limit =
                 plans[site].borders[link] != border
                     ? NULL

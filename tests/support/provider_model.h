@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #define MODEL_RULES    3u
-#define MODEL_PATH_MAX 4u
+#define MODEL_PATH_MAX 6u
 
 /* Each trait of a provider is 0 or 1, but its origin may also be 2. */
 enum trait { RED, BLUE, SCOPE, SIGNATURE, VERSION, GPU, ORIGIN, TRAIT_COUNT };
@@ -27,7 +27,9 @@ struct model_rule {
     bool accepts;
     bool renames;
     bool has_limit;
+    bool has_weight;
     uint32_t preference;
+    uint32_t weight;
 };
 
 /* One provider's way through the policies of one path. */

@@ -77,81 +77,14 @@ add_note(struct question *question, const char *id, const struct reason *text)
 }
 
 static void
-note_full_list(struct question *question, const struct advertisement *route)
+note_many_classes(struct question *question, const char *finding)
 {
-    if (provider_classes_count(route) == PROVIDER_CLASSES_MAX) {
-        struct reason text;
-        reason_set(&text,
-            "The route lists %u classes, which is its limit. Further ones get no calls under a "
-            "policy that tests classes.",
-            PROVIDER_CLASSES_MAX);
-        add_note(question, "many_classes", &text);
-    }
-}
-
-/* Note the imports of this name that the link's rules accept, but that it does not get. */
-static void
-note_hidden_imports(struct question *question, struct span name)
-{
-    const struct rib *rib = bridge_rib(question->admin->bridge);
-    const struct catalog_query query = { .function = name };
-    for (const struct rib_offer *offer = NULL;
-         (offer = rib_next_fitting_offer(rib, &query, true, offer)) != NULL;) {
-        LIST_EACH (const struct rib_import, import, &offer->candidates, in_offer) {
-            enum rib_hiding hiding =
-                rib_find_hiding(rib, import, session_id_link(question->link), &question->arena);
-            const struct advertisement hidden = rib_import_out(import);
-            bool is_own = hiding == RIB_HIDDEN_BY_OWN;
-            struct reason text;
-            if (hiding != RIB_NOT_HIDDEN) {
-                reason_set(&text,
-                    "Version %.*s of %.*s is not announced, because %s. To pass it on too, import "
-                    "it with a prefix.",
-                    SPAN_ARGS(hidden.identity.version_text), SPAN_ARGS(hidden.origin),
-                    is_own ? "this cluster has the function itself"
-                           : "a hub announces one origin of a function");
-                add_note(question, is_own ? "own_function" : "one_origin", &text);
-            }
-        }
-    }
-}
-
-static bool
-has_weighted_paths(const struct rib_import *import)
-{
-    bool has_weight = false;
-    bool has_other_path = false;
-    LIST_EACH (const struct rib_import, other, &import->offer->candidates, in_offer) {
-        has_weight |= other->has_weight;
-        has_other_path |= !text_list_equal(
-            &kept_attributes(&other->in)->path, &kept_attributes(&import->in)->path);
-    }
-    return has_weight && has_other_path;
-}
-
-/* The shares compare all imports of a name, but a call in transit can take only some of them. */
-static void
-note_transit(struct question *question, const struct rib_import *import)
-{
-    const struct rib_offer *offer = import->offer;
     struct reason text;
-    if (!rib_offer_is_passed_on(bridge_rib(question->admin->bridge), offer)) {
-        return;
-    }
-    if (offer->in_name.next != offer->in_name.prev) {
-        reason_set(&text,
-            "These shares are for this cluster's own calls. A call in transit keeps the version "
-            "and resources that its caller chose: set preference or weight there, or reject or "
-            "rename a version here.");
-        add_note(question, "transit_version", &text);
-    }
-    if (has_weighted_paths(import)) {
-        reason_set(&text,
-            "Weights split calls in transit only between providers with the same tags, scope and "
-            "digest, and only for callers without a rule on origin or path. Other calls all take "
-            "the announced origin.");
-        add_note(question, "transit_weight", &text);
-    }
+    reason_set(&text,
+        "%s Further classes get no calls under a policy that tests classes, and further origins "
+        "only if they have a listed class.",
+        finding);
+    add_note(question, "many_classes", &text);
 }
 
 static void
@@ -187,7 +120,6 @@ explain(struct question *question, const struct subject *subject)
         admin_bridge_describe_choice(question->admin, subject->import, json);
         admin_bridge_describe_share(
             question->admin, subject->import, UINT64_C(1) << subject->class_index, json);
-        note_transit(question, subject->import);
     }
     (void)json_array_append_new(question->list, json);
     arena_reset(&question->arena);
@@ -214,10 +146,9 @@ explain_exports(struct question *question)
         };
         if (named) {
             explain(question, &subject);
-            note_hidden_imports(question, view.facts.identity.name);
         }
-        if (named && view.exported != NULL) {
-            note_full_list(question, kept_attributes(&view.exported->out));
+        if (named && view.exported != NULL && rib_export_is_incomplete(view.exported)) {
+            note_many_classes(question, "The function has more classes than its route can list.");
         }
     }
 }
@@ -232,19 +163,10 @@ has_name(const struct rib_import *import, struct span name)
     return found;
 }
 
-/* Whether the policy could accept another origin of a function that it rejects. */
-static bool
-tells_origins_apart(const struct policy *policy)
-{
-    const struct policy_settings *settings = policy_settings(policy);
-    return policy != NULL &&
-           (settings->route_freedom != ROUTE_ANY_ORIGIN || settings->tests_classes[POLICY_IMPORT]);
-}
-
 static void
 explain_classes(struct question *question, const struct rib_import *import)
 {
-    const struct advertisement in = rib_import_in(import);
+    const struct advertisement in = rib_import_announced(import);
     bool is_accepted = import->state == RIB_IMPORT_CANDIDATE;
     enum prune_reason reason = is_accepted ? PRUNE_POLICY_REJECTED : import->reason;
     struct provider_classes classes;
@@ -264,16 +186,8 @@ explain_classes(struct question *question, const struct rib_import *import)
         };
         explain(question, &subject);
     } while (provider_classes_next(&classes));
-    note_full_list(question, &in);
-    if (!is_accepted && reason == PRUNE_POLICY_REJECTED && in.path.count > 1 &&
-        tells_origins_apart(
-            rib_policy(bridge_rib(question->admin->bridge), rib_import_link(import)))) {
-        struct reason text;
-        reason_set(&text,
-            "A hub announces one origin of a function, here %.*s. mpregctl explain on the hub "
-            "shows whether it has others.",
-            SPAN_ARGS(in.origin));
-        add_note(question, "one_origin", &text);
+    if (classes.index + 1 == PROVIDER_CLASSES_MAX) {
+        note_many_classes(question, "The route lists 64 classes, which is its limit.");
     }
 }
 

@@ -40,7 +40,7 @@ find_route(const struct rib *rib, const struct call_record *call, struct adverti
             rib_export_facts(exported, facts, FACTS_MAX), 1 };
     }
     if (import != NULL && import->state == RIB_IMPORT_CANDIDATE) {
-        facts[0] = rib_import_in(import);
+        facts[0] = rib_import_announced(import);
         return (struct route){ rib_import_out(import).identity.name, facts[0].identity.name,
             rib_import_rule_id(rib, import), 1, import->classes };
     }

@@ -6,6 +6,7 @@
 #include "base/minmax.h"
 #include "bridge/cache/cache.h"
 #include "bridge/state/bridge_state.h"
+#include "policy/provider_class.h"
 
 /* A path can be dead for this long before its session ends. */
 #define UNNOTICED_NS (120 * SEC_NS)
@@ -22,6 +23,7 @@ struct consented_route {
     uint64_t route_id;
     uint64_t digest;          /* digest_export() */
     struct instant purged_at; /* .ns 0: never */
+    uint32_t hubs;            /* the least link_purge.hubs of what is due; UINT32_MAX: nothing is */
     struct list in_queue;
     struct list in_soft_due;
 };
@@ -85,6 +87,7 @@ remember_route(struct bridge *bridge, struct session *session, uint64_t route_id
     }
     route->route_id = route_id;
     route->digest = digest_export(bridge, session->link->index, route_id);
+    route->hubs = UINT32_MAX;
     list_init(&route->in_soft_due);
     if (!map_insert(&session->purges.routes, hash_route(bridge, route_id), route)) {
         mem_give(&bridge->mem, route, sizeof(*route));
@@ -134,15 +137,39 @@ purges_note_announcement(struct bridge *bridge, struct session *session, struct 
 }
 
 static void
-mark_due(struct bridge *bridge, struct session *session, struct consented_route *route,
-    enum purge_kind kind)
+mark_passed_on(struct bridge *bridge, struct session *session, struct consented_route *route,
+    enum purge_kind kind, uint32_t hubs)
 {
+    route->hubs = (uint32_t)min_u64(route->hubs, hubs);
     if (kind == PURGE_HARD) {
         list_move(&session->purges.due, &route->in_queue);
     } else {
         list_move(&session->purges.soft_due, &route->in_soft_due);
     }
     work_scheduler_request_full_pass(&bridge->scheduler);
+}
+
+/* For a purge that begins here. */
+static void
+mark_due(struct bridge *bridge, struct session *session, struct consented_route *route,
+    enum purge_kind kind)
+{
+    mark_passed_on(bridge, session, route, kind, 0);
+}
+
+/* Whether a way of the route comes over this federation's link, and a purge of this kind concerns it. */
+static bool
+has_way_over(const struct advertisement *route, struct span federation, enum purge_kind kind)
+{
+    struct provider_classes classes;
+    bool is_found;
+    provider_classes_begin(&classes, route);
+    do {
+        const struct text_list *path = &classes.one.path;
+        is_found = path->count > 1 && span_equal(path->items[path->count - 2], federation) &&
+                   !(kind == PURGE_SOFT && classes.one.unreachable);
+    } while (!is_found && provider_classes_next(&classes));
+    return is_found;
 }
 
 /*
@@ -156,11 +183,8 @@ pass_on_link(struct bridge *bridge, uint32_t link, enum purge_kind kind)
         LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
             const struct rib_export *exported =
                 rib_link_export(bridge->rib, session->link->index, route->route_id);
-            const struct text_list *path =
-                exported == NULL ? NULL : &kept_attributes(&exported->out)->path;
-            if (path != NULL && path->count > 1 &&
-                span_equal(path->items[path->count - 2], bridge->link_federations[link]) &&
-                !(kind == PURGE_SOFT && kept_attributes(&exported->out)->unreachable)) {
+            if (exported != NULL && has_way_over(kept_attributes(&exported->out),
+                                        bridge->link_federations[link], kind)) {
                 mark_due(bridge, session, route, kind);
             }
         }
@@ -228,8 +252,11 @@ send_due(struct bridge *bridge, struct session *session, enum purge_kind kind)
     struct list *due = kind == PURGE_HARD ? &session->purges.due : &session->purges.soft_due;
     while (!list_empty(due) && link_session_wants_table(&session->protocol)) {
         uint64_t route_ids[LINK_PURGE_ROUTES_MAX];
-        struct link_purge purge = { .route_ids = route_ids, .is_soft = kind == PURGE_SOFT };
-        for (struct list *at = due->next; at != due && purge.route_count < COUNT_OF(route_ids);
+        struct link_purge purge = { .route_ids = route_ids,
+            .hubs = route_at(due->next, kind)->hubs,
+            .is_soft = kind == PURGE_SOFT };
+        for (struct list *at = due->next; at != due && purge.route_count < COUNT_OF(route_ids) &&
+                                          route_at(at, kind)->hubs == purge.hubs;
              at = at->next) {
             route_ids[purge.route_count++] = route_at(at, kind)->route_id;
         }
@@ -241,6 +268,7 @@ send_due(struct bridge *bridge, struct session *session, enum purge_kind kind)
         for (uint32_t i = 0; i < purge.route_count; i++) {
             struct consented_route *route = route_at(due->next, kind);
             list_remove(&route->in_soft_due);
+            route->hubs = UINT32_MAX;
             if (kind == PURGE_HARD) {
                 route->purged_at = bridge->now.mono;
                 list_move(&session->purges.idle, &route->in_queue);
@@ -425,9 +453,9 @@ purges_step(struct bridge *bridge)
 
 /* Partners and operators. */
 
-/* A purge follows the announced path of its route, so it cannot loop. */
+/* `hubs` have passed the purge on, with this one. */
 static void
-pass_on(struct bridge *bridge, const struct rib_import *import, enum purge_kind kind)
+pass_on(struct bridge *bridge, const struct rib_import *import, enum purge_kind kind, uint32_t hubs)
 {
     BRIDGE_EACH_SESSION (bridge, session) {
         const struct list *cursor = NULL;
@@ -437,7 +465,7 @@ pass_on(struct bridge *bridge, const struct rib_import *import, enum purge_kind 
                     bridge->rib, import, session->link->index, &cursor)) != NULL) {
             struct consented_route *route = find_route(bridge, session, exported->route_id);
             if (route != NULL) {
-                mark_due(bridge, session, route, kind);
+                mark_passed_on(bridge, session, route, kind, hubs);
             }
         }
     }
@@ -450,7 +478,7 @@ purges_note_import(void *owner, const struct rib_import *import, enum rib_import
     /* Another import with the same path may keep the function announced, so no WITHDRAW need follow. */
     if ((change == RIB_IMPORT_ENDS || change == RIB_IMPORT_LAPSES) &&
         import->state == RIB_IMPORT_CANDIDATE) {
-        pass_on(owner, import, change == RIB_IMPORT_ENDS ? PURGE_HARD : PURGE_SOFT);
+        pass_on(owner, import, change == RIB_IMPORT_ENDS ? PURGE_HARD : PURGE_SOFT, 0);
     }
 }
 
@@ -480,8 +508,10 @@ purges_receive(struct bridge *bridge, struct session *session, const struct link
         purge_route(bridge, session->link, purge->route_ids[i], kind);
         for (; import != NULL && import->state == RIB_IMPORT_CANDIDATE;
              import = import->next_part) {
-            if (cache_terms_of(import)->is_allowed) {
-                pass_on(bridge, import, kind);
+            /* A purge names no origin. It cannot be of a way that is shorter than its own, and so it cannot circle. */
+            if (cache_terms_of(import)->is_allowed &&
+                kept_attributes(&import->in)->path.count > purge->hubs) {
+                pass_on(bridge, import, kind, purge->hubs + 1);
             }
         }
     }

@@ -119,6 +119,27 @@ attempts_were_refused(const struct bridge *bridge, const struct call *call,
     return false;
 }
 
+bool
+attempts_took_other_ways(
+    const struct bridge *bridge, const struct call *call, const struct rib_import *import)
+{
+    for (uint32_t i = 0; i < attempts_count(call); i++) {
+        const struct attempt *attempt = &call->copy->attempts[i];
+        if (attempt->session != import->session) {
+            continue;
+        }
+        const struct rib_import *tried =
+            rib_find_import(bridge->rib, attempt->session, attempt->route_id);
+        if (attempt->outcome != ATTEMPT_DECLINED || tried == NULL ||
+            tried->announced_id != import->announced_id ||
+            text_list_equal(
+                &kept_attributes(&tried->in)->path, &kept_attributes(&import->in)->path)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 struct instant
 attempt_lapses_at(const struct attempt *attempt)
 {

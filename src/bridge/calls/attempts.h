@@ -56,6 +56,10 @@ struct attempt *attempts_find_open(const struct bridge *bridge, const struct cal
 bool attempts_were_refused(const struct bridge *bridge, const struct call *call,
     const struct rib_import *import, uint64_t classes);
 
+/* Whether a hub has declined the call only for other ways of the import's route. */
+bool attempts_took_other_ways(
+    const struct bridge *bridge, const struct call *call, const struct rib_import *import);
+
 /* From when a waiting call may try the session of this attempt again; or INSTANT_NEVER. */
 struct instant attempt_lapses_at(const struct attempt *attempt);
 

@@ -205,9 +205,9 @@ call_table_copy(struct call_table *table, struct call *call)
     struct call_request request = *call->request;
     struct link_call *message = &request.message;
     struct span *texts[] = { &message->id, &message->trace, &message->tracestate, &message->target,
-        &message->classes, &message->args, &message->kwargs, &request.function_id,
-        &request.version_constraint, &request.request_id, &request.reply_to };
-    struct text_list *lists[] = { &message->path, &message->via, &message->avoid,
+        &message->classes, &message->wished_trail, &message->args, &message->kwargs,
+        &request.function_id, &request.version_constraint, &request.request_id, &request.reply_to };
+    struct text_list *lists[] = { &message->path, &message->via, &message->avoid, &message->wish,
         &request.resources };
     size_t size = sizeof(struct call_copy);
     for (size_t i = 0; i < COUNT_OF(lists); i++) {

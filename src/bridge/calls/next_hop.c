@@ -2,44 +2,12 @@
 /* next_hop.c - see next_hop.h. */
 #include "bridge/calls/next_hop.h"
 
-#include "bridge/cache/cache.h"
 #include "bridge/calls/attempts.h"
 #include "bridge/calls/call_classes.h"
-#include "bridge/calls/calls_view.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/path_limits.h"
-#include "bridge/rib/rib_choice.h"
+#include "bridge/calls/route_search.h"
 #include "bridge/siblings/sibling_offers.h"
-
-/* Calls of one read follow each other within this time. */
-#define BURST_GAP_NS    (10 * US_NS)
-#define BURST_CALLS_MAX 32u
-
-/* The owner of the callbacks that rank imports and filter nodes. */
-struct search {
-    const struct bridge *bridge;
-    const struct call *call;
-    struct arena *scratch;
-    const struct rib_export *exported; /* of a call from a link */
-    const struct rib_import *except;   /* or NULL */
-    const uint32_t *only_session;      /* or NULL: any session */
-    bool includes_hidden;              /* imports that a local function hides */
-    bool leaves_run;                   /* the present attempt counts as an open one of the log */
-    bool may_have_run;                 /* by that, or by the log */
-    bool needs_admission;              /* only providers whose export rule would admit the call */
-    enum hop_rank rank;                /* of nodes: only those as good as this */
-};
-
-static struct search
-begin_search(
-    const struct bridge *bridge, const struct call *call, bool leaves_run, struct arena *scratch)
-{
-    return (struct search){ .bridge = bridge,
-        .call = call,
-        .scratch = scratch,
-        .leaves_run = leaves_run,
-        .may_have_run = leaves_run || attempts_may_have_run(call) };
-}
 
 static bool
 has_tried_node(const struct call *call, const struct catalog_node *node)
@@ -57,250 +25,6 @@ fits_repeats(const struct search *search, const struct catalog_entry *entry)
 {
     return !(search->call->idempotent || search->may_have_run) ||
            text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
-}
-
-/* Routes. */
-
-/* Whether a waiting call may try a session again that has refused it without running it. The last attempt is reserved for the route that it waits for. */
-static bool
-has_lapsed(const struct search *search, const struct attempt *tried)
-{
-    const struct call *call = search->call;
-    bool waits = call->state == CALL_HELD || call->state == CALL_AT_LINK || call->out.is_recalled;
-    return waits && attempts_count(call) + 1 < CALL_LINKS_MAX &&
-           instant_reached(attempt_lapses_at(tried), search->bridge->now.mono);
-}
-
-/* The rank of a session that has no fresh route for the call. */
-static enum hop_rank
-rank_outage(const struct bridge *bridge, const struct session *session)
-{
-    const struct link_session *protocol = &session->protocol;
-    /* The grace counts from the close, and the open calls before that may take longer than it. */
-    bool drains_for_restart = protocol->far_restart_ns > 0;
-    bool expected = drains_for_restart || session_awaits_restart(session, bridge->now.mono) ||
-                    protocol->state == LINK_SYNCING || link_session_is_suspended(protocol);
-    return expected && !bridge->stopping && !protocol->stopping ? HOP_EXPECTED : HOP_CLOSED;
-}
-
-static bool
-fits_classes(const struct search *search, const struct rib_import *import, uint64_t *digest)
-{
-    struct call_classes classes;
-    call_classes_choose(
-        search->bridge, search->call, search->exported, import, search->may_have_run, &classes);
-    *digest = classes.count > 0 ? classes.digest : 0;
-    return classes.count > 0 && (classes.is_admitted || !search->needs_admission);
-}
-
-/* Whether the import has a provider for the call. *classes is as in struct call_outbound. */
-static inline bool
-fits_providers(const struct search *search, const struct rib_import *import, uint64_t *classes)
-{
-    const struct bridge *bridge = search->bridge;
-    const struct call *call = search->call;
-    if (call_classes_apply(bridge, call, search->exported, import)) {
-        return fits_classes(search, import, classes);
-    }
-    /* Federations may use one name for a function that may run twice and for one that may not. */
-    if ((call->idempotent && !call_route_is_idempotent(import)) ||
-        (search->may_have_run && call_route_repeats(import) == 0)) {
-        return false;
-    }
-    return search->exported == NULL ||
-           rib_export_accepts(bridge->rib, search->exported, import, &call->request->message);
-}
-
-/*
- * Whether a session that lacked a provider may get the call for another version or class. That
- * needs a new call id, so no answer to the present one may be under way.
- */
-static bool
-may_ask_again(const struct search *search, const struct attempt *tried,
-    const struct rib_import *import, uint64_t classes)
-{
-    const struct call *call = search->call;
-    return tried->lacked_provider && !search->may_have_run && !call->copy->awaits_store &&
-           !attempts_were_refused(search->bridge, call, import, classes);
-}
-
-static uint32_t
-rank_import(void *owner, const struct rib_import *import)
-{
-    const struct search *search = owner;
-    const struct bridge *bridge = search->bridge;
-    const struct call *call = search->call;
-    const struct session *session = bridge_session(bridge, import->session);
-    const struct attempt *tried =
-        attempts_count(call) == 0 ? NULL : attempts_find(bridge, call, import->session);
-    bool is_open = (tried != NULL && tried->outcome == ATTEMPT_OPEN) ||
-                   (search->leaves_run && import->session == call->out.session);
-    uint64_t classes = 0;
-    if (import == search->except ||
-        (search->only_session != NULL && session->id != *search->only_session) || is_open ||
-        !path_limits_allow_import(bridge, &call->request->message, import) ||
-        !fits_providers(search, import, &classes)) {
-        return RIB_ROUTE_EXCLUDED;
-    }
-    if (call->shared != NULL && !call_has_one_caller(call) && !cache_terms_of(import)->is_allowed) {
-        return RIB_ROUTE_EXCLUDED;
-    }
-    if (!session_carries(session) || rib_import_is_stale(bridge->rib, import) || bridge->stopping) {
-        return rank_outage(bridge, session);
-    }
-    bool has_refused = tried != NULL && !has_lapsed(search, tried) &&
-                       !may_ask_again(search, tried, import, classes);
-    if ((has_refused || link_session_is_moving(&session->protocol)) &&
-        session_awaits_restart(session, bridge->now.mono)) {
-        return HOP_EXPECTED; /* the next process has connected before the last one's end was heard */
-    }
-    if (has_refused) {
-        /* A hub that has declined the call because we had another way would hold it otherwise. */
-        bool may_hold = tried->outcome == ATTEMPT_DECLINED && tried->had_other_way;
-        return may_hold ? HOP_UNREACHABLE : RIB_ROUTE_EXCLUDED;
-    }
-    if (kept_attributes(&import->in)->unreachable) {
-        return HOP_UNREACHABLE;
-    }
-    if (link_calls_is_silent(bridge, session)) {
-        return HOP_EXPECTED;
-    }
-    if (!link_calls_fits(session, call->args_size)) {
-        return HOP_FULL;
-    }
-    /* A far bridge that has not ended its sync may still be dialing its nodes, and would hold the call. */
-    const struct breaker_key provider = call_link_breaker(call, import->session, import->route_id);
-    bool is_failing = session->protocol.state == LINK_SYNCING ||
-                      breakers_is_open(bridge->breakers, provider, bridge->now.mono);
-    return is_failing ? HOP_FAILING : HOP_HEALTHY;
-}
-
-/* Calls that arrive together go to the same bridge of a partner, which then wakes once for all of them. */
-static enum round_robin_use
-use_round_robin(const struct bridge *bridge, const struct rib_offer *offer)
-{
-    const struct round_robin *state = &bridge->round_robin;
-    bool in_burst = offer->chosen != NULL &&
-                    bridge_link(bridge, rib_import_link(offer->chosen))->config.max_bridges > 1 &&
-                    instant_between(state->used_at, bridge->now.mono) < BURST_GAP_NS &&
-                    state->burst_size < BURST_CALLS_MAX;
-    return in_burst ? ROUND_ROBIN_SAME : ROUND_ROBIN_NEXT;
-}
-
-static inline struct rib_route_query
-route_query_of(struct search *search, const struct hop *best)
-{
-    return (struct rib_route_query){
-        .turn = search->bridge->round_robin.counter - (best->round_robin == ROUND_ROBIN_SAME),
-        .origin = search->call->request->message.target,
-        .includes_hidden = search->includes_hidden,
-        .owner = search,
-        .rank = rank_import,
-    };
-}
-
-/* NULL changes nothing. */
-static inline void
-set_route(struct hop *best, const struct rib_import *import, uint32_t rank)
-{
-    if (import != NULL) {
-        best->rank = (enum hop_rank)rank;
-        best->kind = CALL_AT_LINK;
-        best->import = import;
-        best->session = import->session;
-    }
-}
-
-static void
-search_offer(struct search *search, const struct rib_offer *offer, struct hop *best)
-{
-    if (rib_has_choice(offer) && search->except == NULL) {
-        best->round_robin = use_round_robin(search->bridge, offer);
-    }
-    const struct rib_route_query query = route_query_of(search, best);
-    uint32_t rank;
-    const struct rib_import *import = rib_route(search->bridge->rib, offer, &query, &rank);
-    set_route(best, import, rank);
-}
-
-static struct catalog_query
-query_of(const struct call *call)
-{
-    struct catalog_query query = {
-        .function = call->function,
-        .function_id = call->request->function_id,
-        .resources = call->request->resources,
-    };
-    bool valid = version_constraint_parse(call->request->version_constraint, &query.constraint);
-    CHECK(valid); /* the member has refused others */
-    return query;
-}
-
-/* Choose among all versions and resources that fit the call. `named` may be NULL. */
-static void
-search_fitting_offers(struct search *search, const struct rib_offer *named, struct hop *best)
-{
-    const struct bridge *bridge = search->bridge;
-    const struct catalog_query wanted = query_of(search->call);
-    struct rib_route_query query = route_query_of(search, best);
-    struct rib_choice choice;
-    rib_choose_in_name(&choice, bridge->rib, &query, &wanted, named);
-    if (choice.count > 1 && search->except == NULL) {
-        best->round_robin = use_round_robin(bridge, choice.imports[0]->offer);
-        query = route_query_of(search, best);
-    }
-    set_route(best, rib_choice_pick(&choice), choice.rank);
-}
-
-static void
-search_export(struct search *search, struct hop *best)
-{
-    const struct rib_offer *offer = rib_export_import(search->exported)->offer;
-    const struct list *cursor = NULL;
-    do {
-        search_offer(search, offer, best);
-    } while (
-        best->import == NULL && (offer = rib_next_merged_offer(search->exported, &cursor)) != NULL);
-}
-
-/* If each export rule refuses, the call takes a route all the same, and gets that refusal. */
-static void
-search_transit(struct search *search, struct hop *best)
-{
-    search->needs_admission = search->exported->has_several_rules;
-    search_export(search, best);
-    if (best->import == NULL && search->needs_admission) {
-        search->needs_admission = false;
-        search_export(search, best);
-    }
-}
-
-/* Most calls need only the offer that they name. */
-static void
-search_links(struct search *search, struct hop *best)
-{
-    const struct call *call = search->call;
-    best->may_have_run = search->may_have_run;
-    if (search->exported != NULL) {
-        search_transit(search, best);
-        return;
-    }
-    const struct rib_offer *first = call->request->offer;
-    search->includes_hidden = call->request->message.target.size > 0;
-    if (first != NULL) {
-        search_offer(search, first, best);
-    }
-    if (first == NULL || best->rank != HOP_HEALTHY ||
-        (first->in_name.next != first->in_name.prev &&
-            rib_choice_has_rival(search->bridge->rib, best->import))) {
-        search_fitting_offers(search, first, best);
-    }
-    /* A server's cached route still leads here after a local provider has returned, and the server tries no other. */
-    if (best->import == NULL && !search->includes_hidden && !call->out.has_tried_link &&
-        member_has_servers(search->bridge->member)) {
-        search->includes_hidden = true;
-        search_fitting_offers(search, NULL, best);
-    }
 }
 
 /* Siblings. */
@@ -333,15 +57,12 @@ is_expected_sibling(void *owner, const struct catalog_entry *entry)
     return siblings_is_expected(((const struct search *)owner)->bridge, entry);
 }
 
-/* The best sibling that offers the function and passes the filter, or NULL. */
+/* The best other member that offers the function and passes the filter, or NULL. */
 static const struct catalog_node *
-select_sibling(struct search *search, bool (*filter)(void *, const struct catalog_entry *))
+select_member(struct search *search, bool (*filter)(void *, const struct catalog_entry *))
 {
     const struct bridge *bridge = search->bridge;
-    if (bridge->siblings.offers == 0) {
-        return NULL;
-    }
-    struct catalog_query query = query_of(search->call);
+    struct catalog_query query = route_search_query(search->call);
     query.local_cluster = query.target_cluster = bridge->config.member.cluster_id;
     query.except_node = bridge->config.member.url;
     query.origin = search->call->request->message.target;
@@ -349,6 +70,12 @@ select_sibling(struct search *search, bool (*filter)(void *, const struct catalo
     query.filter = filter;
     const struct catalog_entry *entry = member_select(bridge->member, &query);
     return entry == NULL ? NULL : entry->node;
+}
+
+static const struct catalog_node *
+select_sibling(struct search *search, bool (*filter)(void *, const struct catalog_entry *))
+{
+    return search->bridge->siblings.offers == 0 ? NULL : select_member(search, filter);
 }
 
 /* NULL: there is none, or the call must not go to one. */
@@ -470,7 +197,7 @@ find_outage(const struct bridge *bridge, const struct call *call, struct hop *ro
     if (call->state == CALL_HELD && last != SESSION_NONE &&
         bridge_session(bridge, last)->protocol.state != LINK_UP) {
         route->session = last;
-        route->rank = rank_outage(bridge, bridge_session(bridge, last));
+        route->rank = route_search_rank_outage(bridge, bridge_session(bridge, last));
         return true;
     }
     if (!bridge->hold.has_tables && !bridge->stopping) {
@@ -661,7 +388,7 @@ has_other_route(struct search *search, const struct rib_import *chosen)
     const struct call *call = search->call;
     struct hop other = { .rank = HOP_CLOSED };
     search->except = chosen;
-    search_links(search, &other);
+    route_search_run(search, &other);
     return call->request->message.has_other_way || other.rank <= HOP_FAILING ||
            (!call->from_sibling && find_sibling(search) != NULL);
 }
@@ -681,11 +408,49 @@ take_sibling(struct hop *hop, const struct catalog_node *sibling, enum hop_rank 
     hop->rank = rank;
 }
 
+static bool
+is_own_provider(void *owner, const struct catalog_entry *entry)
+{
+    const struct search *search = owner;
+    const struct function_endpoint endpoint = catalog_endpoint(entry);
+    return rib_is_own(&endpoint) && fits_repeats(search, entry) &&
+           member_connected(search->bridge->member, endpoint.key.node_id);
+}
+
+/*
+ * The member that gets this call as its share of `overlap: balance`, or NULL. An MPREG server gives all calls of a function to one
+ * provider, so the bridge divides them as a node would: it counts as one provider beside the local ones.
+ */
+static const struct catalog_node *
+find_local_share(struct search *search, const struct rib_import *import)
+{
+    const struct bridge *bridge = search->bridge;
+    const struct call *call = search->call;
+    const uint32_t providers = rib_balancing_providers(bridge->rib, import);
+    if (providers == 0 || call->state != CALL_IDLE || call->out.hop != CALL_IDLE ||
+        call->round.count > 0 || call->from_sibling || call->request->message.target.size > 0 ||
+        member_runs_exactly(bridge->member, call->request->reply_to) ||
+        (hash_number(&bridge->hash_key, call->ticket.number) >> 32) % (providers + 1) == 0) {
+        return NULL;
+    }
+    return select_member(search, is_own_provider);
+}
+
 static void
 choose_route(struct search *search, struct options *options)
 {
     struct hop *hop = options->route;
-    search_links(search, hop);
+    route_search_run(search, hop);
+    const struct catalog_node *local = hop->import != NULL && search->exported == NULL
+                                           ? find_local_share(search, hop->import)
+                                           : NULL;
+    if (local != NULL) {
+        *hop = (struct hop){
+            .step = HOP_STEP_HEALTHY, .session = SESSION_NONE, .until = INSTANT_NEVER
+        };
+        take_sibling(hop, local, HOP_HEALTHY);
+        return;
+    }
     hop->step = find_step(search, options);
     switch (hop->step) {
     case HOP_STEP_HEALTHY:
@@ -768,13 +533,25 @@ choose_for_partner(struct search *search, struct options *options)
         search_nodes(search, hop);
     }
     hop->step = step_of_rank(hop->rank);
+    /* Our own providers come first. Only a call that names its classes can be meant for the further ways behind them. */
+    if (hop->rank != HOP_HEALTHY && call->request->message.classes.size > 0 &&
+        hop->exported != NULL && rib_export_first_offer(hop->exported) != NULL) {
+        struct hop further = { .rank = HOP_CLOSED,
+            .exported = hop->exported,
+            .session = SESSION_NONE,
+            .until = INSTANT_NEVER };
+        choose_route(search, &(struct options){ .route = &further });
+        if (further.import != NULL && (hop->entry == NULL || further.rank < hop->rank)) {
+            *hop = further;
+        }
+    }
 }
 
 void
 next_hop_choose(const struct bridge *bridge, const struct call *call, bool leaves_run,
     struct arena *scratch, struct hop *hop)
 {
-    struct search search = begin_search(bridge, call, leaves_run, scratch);
+    struct search search = route_search_begin(bridge, call, leaves_run, scratch);
     struct options options = { .route = hop };
     *hop = (struct hop){ .rank = HOP_CLOSED, .session = SESSION_NONE, .until = INSTANT_NEVER };
     switch (call->origin) {
@@ -802,7 +579,7 @@ next_hop_avoids_hub(const struct bridge *bridge, const struct call *call, struct
         return hop.session != call->out.session;
     }
     /* Only its offer shows that a sibling has a route. It may have gained one since it refused the call. */
-    struct search search = begin_search(bridge, call, false, scratch);
+    struct search search = route_search_begin(bridge, call, false, scratch);
     return call->origin == CALL_FROM_CLUSTER &&
            (hop.step == HOP_STEP_SIBLING || hop.step == HOP_STEP_BROKEN_ROUTE) &&
            select_sibling(&search, is_working_sibling) != NULL;
@@ -811,7 +588,7 @@ next_hop_avoids_hub(const struct bridge *bridge, const struct call *call, struct
 struct hop
 next_hop_over_session(const struct bridge *bridge, const struct call *call, uint32_t session)
 {
-    struct search search = begin_search(bridge, call, false, NULL);
+    struct search search = route_search_begin(bridge, call, false, NULL);
     search.only_session = &session;
     struct hop hop = { .rank = HOP_CLOSED, .session = SESSION_NONE, .until = INSTANT_NEVER };
     if (call->origin == CALL_FROM_LINK) {
@@ -819,40 +596,11 @@ next_hop_over_session(const struct bridge *bridge, const struct call *call, uint
             rib_find_export(bridge->rib, call_caller(call)->session, call_caller(call)->route_id);
     }
     if (call->origin != CALL_FROM_LINK ||
-        (search.exported != NULL && rib_export_import(search.exported) != NULL)) {
-        search_links(&search, &hop);
+        (search.exported != NULL && rib_export_first_offer(search.exported) != NULL &&
+            (rib_export_import(search.exported) != NULL ||
+                call->request->message.classes.size > 0))) {
+        route_search_run(&search, &hop);
     }
     hop.step = hop.rank == HOP_UNREACHABLE ? HOP_STEP_BROKEN_ROUTE : step_of_rank(hop.rank);
     return hop;
-}
-
-void
-bridge_call_share(
-    const struct bridge *bridge, const struct rib_import *import, struct bridge_call_share *share)
-{
-    const struct call_request request = { .offer = NULL };
-    struct call call = { .function = identity_name(import->out.identity), .request = &request };
-    call_init(&call, CALL_FROM_CLUSTER, bridge->now.mono);
-    call_set_deadline(&call, INSTANT_NEVER, bridge->config.call_timeout_ns);
-    const struct catalog_query wanted = query_of(&call);
-    const struct rib_offer *named = member_find_offer(bridge->member, &wanted);
-    call.idempotent = named != NULL && named->made != NULL && named->is_idempotent;
-    struct search search = begin_search(bridge, &call, false, NULL);
-    const struct rib_route_query query = { .owner = &search, .rank = rank_import };
-    struct rib_choice choice;
-    uint64_t classes;
-    rib_choose_in_name(&choice, bridge->rib, &query, &wanted, named);
-    *share = (struct bridge_call_share){ .classes = call_classes_reached(import, call.idempotent),
-        .is_weighted = choice.is_weighted };
-    LIST_EACH (const struct rib_import, same, &import->offer->candidates, in_offer) {
-        if (rib_import_link(same) == rib_import_link(import) && same->rule == import->rule &&
-            same->announced_id == import->announced_id && !import->offer->fallback) {
-            share->part += rib_choice_share(&choice, same);
-        }
-    }
-    if (share->part <= 0) {
-        share->lost_by = fits_providers(&search, import, &classes)
-                             ? rib_choice_lost_by(&choice, import)
-                             : "idempotent";
-    }
 }

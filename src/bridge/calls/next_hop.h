@@ -45,6 +45,7 @@ struct hop {
     const struct rib_export *exported; /* of a call from a link */
     uint32_t session;                  /* that is charged and counted; or SESSION_NONE */
     struct instant until;              /* HOP_STEP_HOLD: when to choose again */
+    struct rib_wish wish;              /* AT_LINK */
     bool may_have_run;                 /* AT_LINK: it was chosen for a call that may have run */
     bool has_other_way;                /* AT_LINK: a hub should refuse the call, not hold it */
     bool wants_sibling; /* a sibling would be better, and no decision of ours excludes one */

@@ -213,7 +213,7 @@ is_vetoed(struct bridge *bridge, const struct rib_import *import)
     if (!link->has_veto) {
         return false;
     }
-    const struct advertisement in = rib_import_in(import);
+    const struct advertisement in = rib_import_announced(import);
     return veto_rejects(bridge, link, POLICY_FUNCTIONS, POLICY_IMPORT, &in);
 }
 
@@ -448,7 +448,7 @@ send_over_link(
     message.route_id = import->announced_id;
     message.uncompressed = call->uncompressed;
     message.has_other_way = call->out.has_other_way = copied && hop->has_other_way;
-    path_limits_write(bridge, call, import, &message);
+    path_limits_write(bridge, call, import, &hop->wish, &message);
     message.timeout_ms =
         (uint32_t)min_u64(instant_between(bridge->now.mono, call->deadline) / MS_NS, UINT32_MAX);
     call->out.provider_totals = breakers_note_call(bridge->breakers,

@@ -3,6 +3,7 @@
 #include "bridge/calls/path_limits.h"
 
 #include "base/minmax.h"
+#include "policy/provider_class.h"
 
 /* Sending. */
 
@@ -36,7 +37,7 @@ add_own_blocks(struct bridge *bridge, struct text_list *avoid)
 
 void
 path_limits_write(struct bridge *bridge, const struct call *call, const struct rib_import *import,
-    struct link_call *message)
+    const struct rib_wish *wish, struct link_call *message)
 {
     static const struct text_list none = { .count = 0 };
     const struct text_list *path = &kept_attributes(&import->in)->path;
@@ -46,6 +47,8 @@ path_limits_write(struct bridge *bridge, const struct call *call, const struct r
             : ROUTE_ANY_ORIGIN);
     /* Consent to caching, and the purges, belong to the announced route. */
     freedom = call->shared != NULL ? ROUTE_AS_ANNOUNCED : freedom;
+    message->wish = none;
+    message->wished_trail = SPAN_NONE;
     if (path->count == 1) {
         /* The neighbour serves the function itself, but may lose its provider and turn to transit before the call arrives. */
         bool is_limited = freedom != ROUTE_ANY_ORIGIN || message->target.size > 0 ||
@@ -65,6 +68,11 @@ path_limits_write(struct bridge *bridge, const struct call *call, const struct r
     message->via = freedom == ROUTE_AS_ANNOUNCED ? *path
                    : freedom == ROUTE_ANY_PATH   ? (struct text_list){ path->items, 1 }
                                                  : none;
+    if (wish->depth > 0) {
+        const uint32_t count = (uint32_t)min_u64(wish->depth, path->count - 1);
+        message->wish = (struct text_list){ &path->items[path->count - 1 - count], count };
+        message->wished_trail = wish->trail;
+    }
 }
 
 /* Choosing a route. */
@@ -101,9 +109,15 @@ bool
 path_limits_exclude_export(
     const struct bridge *bridge, const struct link_call *message, const struct rib_export *exported)
 {
-    const struct rib_import *import = rib_export_import(exported);
-    return import == NULL ? !path_limits_allow_nodes(bridge, message)
-                          : !path_limits_allow_import(bridge, message, import);
+    struct provider_classes classes;
+    bool is_allowed;
+    provider_classes_begin(&classes, kept_attributes(&exported->out));
+    do {
+        const struct text_list *path = &classes.one.path;
+        is_allowed = path_limits_allow_path(
+            bridge, message, &(struct text_list){ path->items, path->count - 1 });
+    } while (!is_allowed && provider_classes_next(&classes));
+    return !is_allowed;
 }
 
 void

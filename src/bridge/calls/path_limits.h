@@ -14,13 +14,13 @@
 
 /* `message` is a copy of the call as it arrived. Replace its limits by those for sending it over `import`. */
 void path_limits_write(struct bridge *bridge, const struct call *call,
-    const struct rib_import *import, struct link_call *message);
+    const struct rib_import *import, const struct rib_wish *wish, struct link_call *message);
 
 /* Whether this bridge's blocks and the limits of `message` allow a route with this path. */
 bool path_limits_allow_path(
     const struct bridge *bridge, const struct link_call *message, const struct text_list *path);
 
-/* Whether the limits exclude the route that this bridge announces for the export now. */
+/* Whether the limits exclude each way that this bridge announces for the export now. */
 bool path_limits_exclude_export(const struct bridge *bridge, const struct link_call *message,
     const struct rib_export *exported);
 

@@ -293,7 +293,7 @@ why_expired(const struct call *call)
     case CALL_AT_NODE:
         return "the provider's node did not answer in time";
     case CALL_AT_SIBLING:
-        return "the sibling bridge that took the call did not answer; it may have been executed";
+        return "the bridge or member that took the call did not answer; it may have been executed";
     case CALL_ANSWERED:
         return "the caller's server or node did not read its answers in time";
     case CALL_ASKING:

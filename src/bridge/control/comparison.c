@@ -89,7 +89,7 @@ compare_imports(const struct walk *walk)
     const struct rib_import *import;
     for (uint64_t cursor = 0;
          (import = rib_each_import(walk->bridge->rib, session, &cursor)) != NULL;) {
-        const struct advertisement in = rib_import_in(import);
+        const struct advertisement in = rib_import_announced(import);
         struct provider_classes classes;
         provider_classes_begin(&classes, &in);
         do {

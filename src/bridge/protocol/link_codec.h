@@ -191,7 +191,8 @@ struct link_withdraw {
 struct link_purge {
     const uint64_t *route_ids;
     uint32_t route_count;
-    bool is_soft; /* the answers may stay as stale ones */
+    uint32_t hubs; /* that have passed it on */
+    bool is_soft;  /* the answers may stay as stale ones */
 };
 
 struct link_end_of_sync {
@@ -241,9 +242,12 @@ struct link_call {
     struct text_list
         via; /* the path that the sender accepted, origin first; `freedom` says how much of it binds */
     struct text_list avoid; /* federations that the call must not enter */
-    struct span classes;    /* ids of the classes that may run it (provider_class.h); empty: any */
-    struct span args;       /* JSON array */
-    struct span kwargs;     /* JSON object */
+    struct text_list
+        wish; /* the end of the path that the hubs' keys have drawn, without the receiver */
+    struct span wished_trail; /* with `wish`: the keys of the class that was drawn (steering.h) */
+    struct span classes; /* ids of the classes that may run it (provider_class.h); empty: any */
+    struct span args;    /* JSON array */
+    struct span kwargs;  /* JSON object */
     uint32_t
         hits; /* successes that the caller's cache has given since its last call of the function */
 };

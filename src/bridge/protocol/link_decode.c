@@ -6,6 +6,7 @@
 #include "bridge/protocol/link_field_reader.h"
 #include "core/wire/function_spec.h"
 #include "policy/provider_class.h"
+#include "policy/steering.h"
 
 static_assert(LINK_TAG_ROUTE_CLASSES < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(LINK_TAG_HELLO_NO_RESUME < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
@@ -50,13 +51,19 @@ decode_classes(struct fields *fields, struct advertisement *route)
 {
     struct provider_classes classes;
     route->has_classes = true;
-    route->other_classes = take_bytes(fields, LINK_TAG_ROUTE_CLASSES, PROVIDER_CLASSES_SIZE_MAX);
+    route->other_classes = take_bytes(fields,
+        has(fields, LINK_TAG_ROUTE_ALL_CLASSES) ? LINK_TAG_ROUTE_ALL_CLASSES
+                                                : LINK_TAG_ROUTE_CLASSES,
+        PROVIDER_CLASSES_SIZE_MAX);
+    route->steering = fields->value[LINK_TAG_ROUTE_STEERING];
+    bool is_steering_valid = steering_is_valid(route->steering, route->path.count);
     provider_classes_begin(&classes, route);
     while (fields->result == LINK_OK && provider_classes_next(&classes)) {
+        is_steering_valid &= steering_is_valid(classes.one.steering, classes.one.path.count);
         fault(fields, link_check_text(classes.one.scope, LINK_TEXT_NOT_EMPTY));
         fault(fields, link_check_advertisement(&classes.one));
     }
-    if (classes.cursor.failed) {
+    if (classes.cursor.failed || !is_steering_valid) {
         fault(fields, LINK_BAD_FIELD);
     }
 }
@@ -65,7 +72,7 @@ static enum link_result
 decode_route(struct span payload, struct arena *arena, struct link_route *route)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ROUTE_CLASSES),
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ROUTE_STEERING),
         TAG_BIT(LINK_TAG_ROUTE_TAG) | TAG_BIT(LINK_TAG_ROUTE_RESOURCE) |
             TAG_BIT(LINK_TAG_ROUTE_PATH));
     struct advertisement *advertisement = &route->advertisement;
@@ -198,7 +205,8 @@ static enum link_result
 decode_purge(struct span payload, struct arena *arena, struct link_purge *purge)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_PURGE_SOFT), 0);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_PURGE_HUBS), 0);
+    purge->hubs = optional_u32(&fields, LINK_TAG_PURGE_HUBS);
     purge->is_soft = has(&fields, LINK_TAG_PURGE_SOFT);
     purge->route_ids = take_route_ids(
         &fields, LINK_TAG_PURGE_ROUTE_IDS, LINK_PURGE_ROUTES_MAX, arena, &purge->route_count);
@@ -397,8 +405,8 @@ static enum link_result
 decode_call_fields(struct span payload, struct arena *arena, struct link_call *call)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_CALL_CLASSES),
-        TAG_BIT(LINK_TAG_CALL_VIA) | TAG_BIT(LINK_TAG_CALL_AVOID));
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_CALL_WISHED_TRAIL),
+        TAG_BIT(LINK_TAG_CALL_VIA) | TAG_BIT(LINK_TAG_CALL_AVOID) | TAG_BIT(LINK_TAG_CALL_WISH));
     if (has(&fields, LINK_TAG_CALL_ID)) {
         call->id = fields.value[LINK_TAG_CALL_ID];
         if (call->id.size != LINK_CALL_ID_SIZE) {
@@ -411,6 +419,11 @@ decode_call_fields(struct span payload, struct arena *arena, struct link_call *c
     }
     call->target = optional_text(&fields, LINK_TAG_CALL_TARGET, LINK_TEXT_NOT_EMPTY);
     call->via = take_list(&fields, LINK_TAG_CALL_VIA, LINK_TEXT_NOT_EMPTY, PATH_COUNT_MAX, arena);
+    call->wish = take_list(&fields, LINK_TAG_CALL_WISH, LINK_TEXT_NOT_EMPTY, PATH_COUNT_MAX, arena);
+    call->wished_trail = fields.value[LINK_TAG_CALL_WISHED_TRAIL];
+    if (call->wished_trail.size > STEERING_SIZE_MAX) {
+        fault(&fields, LINK_TOO_LARGE);
+    }
     call->avoid =
         take_list(&fields, LINK_TAG_CALL_AVOID, LINK_TEXT_NOT_EMPTY, LINK_CALL_AVOID_MAX, arena);
     uint32_t freedom = optional_u32(

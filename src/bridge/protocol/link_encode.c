@@ -8,6 +8,7 @@
 #include "bridge/protocol/link_codec.h"
 #include "bridge/protocol/link_field.h"
 #include "core/limits.h"
+#include "policy/provider_class.h"
 
 /* Where the frame starts, for end_frame(). */
 static size_t
@@ -126,6 +127,41 @@ link_encode_hello(struct buf *out, const struct link_hello *hello)
     end_frame(out, start, 0);
 }
 
+static bool
+are_other_classes_plain(const struct advertisement *route)
+{
+    struct provider_classes classes;
+    bool are_plain = true;
+    provider_classes_begin(&classes, route);
+    while (are_plain && provider_classes_next(&classes)) {
+        are_plain = classes.is_plain;
+    }
+    return are_plain;
+}
+
+static void
+add_classes(struct buf *out, const struct advertisement *route)
+{
+    if (route->other_classes.size == 0 || are_other_classes_plain(route)) {
+        add_text(out, LINK_TAG_ROUTE_CLASSES, route->other_classes);
+    } else {
+        const size_t start = out->size;
+        struct provider_classes classes;
+        add_field(out, LINK_TAG_ROUTE_CLASSES, 0);
+        provider_classes_begin(&classes, route);
+        while (provider_classes_next(&classes)) {
+            if (!classes.is_further) {
+                provider_class_write_plain(out, &classes.one);
+            }
+        }
+        if (!out->overflowed) {
+            buf_put_u32(out, start + 1, (uint32_t)(out->size - start - LINK_FIELD_HEADER_SIZE));
+        }
+        add_text(out, LINK_TAG_ROUTE_ALL_CLASSES, route->other_classes);
+    }
+    add_optional_text(out, LINK_TAG_ROUTE_STEERING, route->steering);
+}
+
 /* Returns its digest. */
 static uint64_t
 add_route(struct buf *out, const struct link_route *route)
@@ -163,7 +199,7 @@ add_route(struct buf *out, const struct link_route *route)
     add_optional_text(out, LINK_TAG_ROUTE_SPEC_DIGEST, advertisement->spec_digest);
     add_optional_text(out, LINK_TAG_ROUTE_SPEC, advertisement->spec);
     if (advertisement->has_classes) {
-        add_text(out, LINK_TAG_ROUTE_CLASSES, advertisement->other_classes);
+        add_classes(out, advertisement);
     }
     if (out->overflowed) {
         return 0;
@@ -228,6 +264,9 @@ link_encode_purge(struct buf *out, const struct link_purge *purge)
         buf_add_u64(out, purge->route_ids[i]);
     }
     add_flag(out, LINK_TAG_PURGE_SOFT, purge->is_soft);
+    if (purge->hubs > 0) {
+        add_u32(out, LINK_TAG_PURGE_HUBS, purge->hubs);
+    }
     end_frame(out, start, 0);
 }
 
@@ -416,6 +455,8 @@ add_call_fields(
     if (call->hits > 0) {
         add_u32(out, LINK_TAG_CALL_HITS, call->hits);
     }
+    add_list(out, LINK_TAG_CALL_WISH, &call->wish);
+    add_optional_text(out, LINK_TAG_CALL_WISHED_TRAIL, call->wished_trail);
 }
 
 void
@@ -424,6 +465,7 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
     CHECK(call->path.count > 0);
     CHECK(call->path.count <= PATH_COUNT_MAX);
     CHECK(call->via.count <= PATH_COUNT_MAX && call->avoid.count <= LINK_CALL_AVOID_MAX);
+    CHECK(call->wish.count <= PATH_COUNT_MAX);
     CHECK(call->id.size == 0 || call->id.size == LINK_CALL_ID_SIZE);
     struct span trace = text_or_none(call->trace);
     struct span tracestate =
@@ -431,7 +473,7 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
     size_t fields_size =
         field_size(call->id) + field_size(trace) + field_size(tracestate) +
         field_size(call->target) + field_size(call->classes) + list_size(&call->via) +
-        list_size(&call->avoid) +
+        list_size(&call->avoid) + list_size(&call->wish) + field_size(call->wished_trail) +
         (call->freedom > 0 ? LINK_FIELD_HEADER_SIZE + sizeof(uint32_t) : 0) +
         (call->hits > 0 ? LINK_FIELD_HEADER_SIZE + sizeof(uint32_t) : 0) +
         ((size_t)call->uncompressed + call->has_other_way) * LINK_FIELD_HEADER_SIZE;

@@ -12,7 +12,7 @@
 #define LINK_TAG_CRITICAL 0x80u
 
 /* All tags of this version are below; a bit mask of them fits in 32 bits. */
-#define LINK_TAG_LIMIT 21u
+#define LINK_TAG_LIMIT 23u
 
 /* The value of LINK_TAG_ROUTE_DOUBTED for a route that is unreachable. */
 #define LINK_DOUBT_UNREACHABLE 2u
@@ -67,12 +67,15 @@ enum link_tag_route {
     LINK_TAG_ROUTE_UNCOMPRESSED,
     LINK_TAG_ROUTE_CACHE, /* two u32: for and stale, in milliseconds */
     LINK_TAG_ROUTE_CACHE_UNTIL,
-    LINK_TAG_ROUTE_CLASSES, /* advertisement.other_classes; it may be empty */
+    LINK_TAG_ROUTE_CLASSES, /* the classes of the route's own path, without steering; it may be empty */
+    LINK_TAG_ROUTE_ALL_CLASSES, /* advertisement.other_classes, if that is more */
+    LINK_TAG_ROUTE_STEERING,
 };
 
 enum link_tag_purge {
     LINK_TAG_PURGE_ROUTE_IDS = 1, /* eight bytes each */
     LINK_TAG_PURGE_SOFT,
+    LINK_TAG_PURGE_HUBS,
 };
 
 enum link_tag_ping {
@@ -98,6 +101,8 @@ enum link_tag_call {
     LINK_TAG_CALL_AVOID_FREEDOM, /* replaces FREEDOM beside AVOID; a hub that knows neither reads freedom 0 */
     LINK_TAG_CALL_HITS,
     LINK_TAG_CALL_CLASSES,
+    LINK_TAG_CALL_WISH, /* repeated */
+    LINK_TAG_CALL_WISHED_TRAIL,
 };
 
 enum link_tag_cancel {

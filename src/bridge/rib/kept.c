@@ -22,6 +22,7 @@ attributes_same(const void *item, const void *key)
            span_equal(a->origin, b->origin) && text_list_equal(&a->tags, &b->tags) &&
            text_list_equal(&a->resources, &b->resources) && text_list_equal(&a->path, &b->path) &&
            span_equal(a->spec_digest, b->spec_digest) && span_equal(a->spec, b->spec) &&
+           span_equal(a->shared_id, b->shared_id) && span_equal(a->steering, b->steering) &&
            a->has_classes == b->has_classes && span_equal(a->other_classes, b->other_classes);
 }
 
@@ -42,6 +43,8 @@ hash_attributes(const struct kept_table *table, const struct advertisement *of)
     hash = hash_fold(secret, hash, of->spec_digest);
     hash = hash_fold(secret, hash, of->spec);
     hash = hash_fold(secret, hash, of->other_classes);
+    hash = of->shared_id.size == 0 ? hash : hash_fold(secret, hash, of->shared_id);
+    hash = of->steering.size == 0 ? hash : hash_fold(secret, hash, of->steering);
     return text_list_fold(secret, hash, &of->path);
 }
 
@@ -64,7 +67,7 @@ attributes_text_size(const struct advertisement *of)
 {
     return text_list_size(&of->tags) + text_list_size(&of->resources) + text_list_size(&of->path) +
            of->namespace.size + of->scope.size + of->origin.size + of->spec_digest.size +
-           of->spec.size + of->other_classes.size;
+           of->spec.size + of->shared_id.size + of->steering.size + of->other_classes.size;
 }
 
 size_t
@@ -98,6 +101,8 @@ attributes_create(struct kept_table *table, const struct advertisement *from, ui
     of->origin = pack_text(&packer, from->origin);
     of->spec_digest = pack_text(&packer, from->spec_digest);
     of->spec = pack_text(&packer, from->spec);
+    of->shared_id = pack_text(&packer, from->shared_id);
+    of->steering = pack_text(&packer, from->steering);
     of->other_classes = pack_text(&packer, from->other_classes);
     pack_done(&packer);
     attributes->hash = hash;

@@ -15,8 +15,8 @@
  * Renaming keeps the origin: a call finds the far name through the entry, so no pattern is ever
  * inverted, and path and hops survive (docs/internals/routing.md#transit).
  *
- * What came over one link leaves over another where that one's policy has a rule that says `transit`: the import that
- * was chosen for an offer then has a service for each class, with the path and the hops of where it came from. While no import works,
+ * What came over one link leaves over another where that one's policy has a rule that says `transit`: the best import
+ * of each origin of an offer then has a service for each class, with the path and the hops of where it came from. While no import works,
  * rib_transit.c keeps the path that was announced.
  *
  * Never exported: what carries an origin tag of ours, that is what this or another bridge of our
@@ -95,11 +95,13 @@ struct rib_export {
     uint32_t policy_number;  /* of the policy that `rule` belongs to: rib_policy_number() */
     struct instant since;    /* it may be announced */
     uint16_t link;
-    bool merge;             /* it may stand for other functions too: rib_export_sources() */
-    bool has_several_rules; /* `rule` is only that of its first service */
-    uint32_t restrictions;  /* how often a policy has removed or rewritten one of its classes */
-    struct rib_loss loss;   /* once it is withdrawn */
-    struct list slots;      /* of the services behind it */
+    bool merge;              /* it may stand for other functions too: rib_export_sources() */
+    bool has_several_rules;  /* `rule` is only that of its first service */
+    bool has_several_offers; /* behind its services in transit */
+    bool omits_classes;      /* it has more than a route can list */
+    uint32_t restrictions;   /* how often a policy has removed or rewritten one of its classes */
+    struct rib_loss loss;    /* once it is withdrawn */
+    struct list slots;       /* of the services behind it */
     struct list in_link;
     /* Most links have one session, so the first record needs no allocation. */
     struct rib_announcement announcement;
@@ -113,15 +115,16 @@ enum rib_import_state {
 /*
  * One advertisement that came in over one session. Open for reading.
  *
- * If rules treat its classes differently, each further rule has a part: an import with the same
- * `in`, which is a candidate of its own. Tables, counts and limits know only the first part.
+ * If rules treat its classes differently, or these have several ways (provider_class.h), each further rule and way has a part:
+ * an import that is a candidate of its own. Tables, counts and limits know only the first part.
  */
 struct rib_import {
     uint64_t route_id;     /* a further part has an id that only this bridge knows */
     uint64_t announced_id; /* the route's id on the link */
-    uint64_t classes;      /* CANDIDATE: a bit for each class of `in` that `out` has */
+    uint64_t classes;      /* CANDIDATE: a bit for each announced class that `out` has */
     struct rib_import *next_part;
-    struct kept in;       /* as it came: rib_import_in() */
+    struct kept in; /* as it came; of a part with a further way, its first class: rib_import_in() */
+    struct kept whole;    /* the route as it came, only for a further way: rib_import_announced() */
     struct kept out;      /* CANDIDATE: as policy made it: rib_import_out() */
     uint64_t digest;      /* link_route.digest */
     struct instant since; /* CANDIDATE: it is one, with these contents or others */
@@ -136,6 +139,9 @@ struct rib_import {
     uint16_t session;
     uint16_t weight;    /* CANDIDATE: its share of the calls (rib_choice.h) */
     bool has_weight;    /* CANDIDATE: its rule writes one */
+    bool has_keys;      /* CANDIDATE: its rule writes a weight or a preference */
+    bool is_steered;    /* CANDIDATE: a hub has set such a key for one of its classes */
+    bool is_held_back;  /* CANDIDATE: its rule or a hub gives all of them a weight of 0 */
     bool names_classes; /* CANDIDATE: its calls may run only on `classes` */
     uint8_t
         retries;  /* CANDIDATE: how often a call may go again although it may have been executed */
@@ -149,6 +155,20 @@ struct rib_import {
         in_offer; /* or, REJECTED, in the session's list of those, or of those that are blocked */
     struct list in_session;
 };
+
+/* Whether it is a part with another path than the first one of its route. */
+static inline bool
+rib_import_is_further(const struct rib_import *import)
+{
+    return import->whole.identity != NULL;
+}
+
+/* The route as it came, with all its classes. */
+static inline const struct kept *
+rib_import_route(const struct rib_import *import)
+{
+    return rib_import_is_further(import) ? &import->whole : &import->in;
+}
 
 static inline uint32_t
 rib_import_link(const struct rib_import *import)
@@ -209,6 +229,7 @@ bool rib_offer_is_idempotent(const struct rib_offer *offer);
 struct advertisement rib_export_out(const struct rib_export *exported);
 struct span rib_export_source_name(const struct rib_export *exported);
 struct advertisement rib_import_in(const struct rib_import *import);
+struct advertisement rib_import_announced(const struct rib_import *import);
 struct advertisement rib_import_out(const struct rib_import *import);
 struct function_identity rib_offer_identity(const struct rib_offer *offer);
 struct text_list rib_offer_resources(const struct rib_offer *offer);
@@ -576,6 +597,10 @@ bool rib_import_is_doubted(const struct rib *rib, const struct rib_import *impor
 uint32_t rib_offer_decided_by(const struct rib *rib, const struct rib_offer *offer);
 /* The chosen import is only for calls that the local providers of its name cannot serve. */
 bool rib_offer_is_fallback(const struct rib *rib, const struct rib_offer *offer);
+/* Whether the cluster serves the offer's name itself. */
+bool rib_offer_meets_local(const struct rib *rib, const struct rib_offer *offer);
+/* The number of local providers of the import's name, if its `overlap` is `balance`; else 0. */
+uint32_t rib_balancing_providers(const struct rib *rib, const struct rib_import *import);
 /* How many would like to be chosen. */
 uint32_t rib_offer_candidate_count(const struct rib_offer *offer);
 /* Of an import that is not chosen, the step by which the chosen one is better; 0: there is none that is. */
@@ -620,14 +645,22 @@ const struct rib_offer *rib_next_conflict(const struct rib *rib, const struct ri
 
 #define RIB_ROUTE_EXCLUDED UINT32_MAX
 
+/* What the keys of hubs have decided for a call, beyond its import. Borrowed until the RIB changes. */
+struct rib_wish {
+    struct span trail; /* of the class that was drawn (policy/steering.h) */
+    uint32_t depth;    /* the hubs that have decided, from the neighbour on; 0: there is no wish */
+};
+
 /* Over which link a call for an offer may go. */
 struct rib_route_query {
     uint64_t turn;      /* links that are as good as each other take turns */
+    uint32_t hops;      /* that the call has made */
     struct span origin; /* only functions of this federation, whatever `overlap` hides; or empty */
     bool includes_hidden; /* without an origin too, `overlap` hides nothing */
     void *owner;
     /* Counts before rib_decide.h; lower is better. NULL: all are 0. */
     uint32_t (*rank)(void *owner, const struct rib_import *import);
+    struct rib_wish *wish; /* or NULL; gets that of a steered choice */
 };
 /* The best import, and its rank. NULL: all are excluded. */
 const struct rib_import *rib_route(struct rib *rib, const struct rib_offer *offer,

@@ -16,13 +16,6 @@ cost_of(const struct rib_import *import)
     return kept_attributes(&import->out)->cost;
 }
 
-static int
-compare_versions(const struct rib_offer *a, const struct rib_offer *b)
-{
-    return a == b ? 0
-                  : version_compare(rib_offer_identity(a).version, rib_offer_identity(b).version);
-}
-
 static void
 begin(struct rib_choice *choice, const struct rib *rib, const struct rib_route_query *query)
 {
@@ -31,7 +24,7 @@ begin(struct rib_choice *choice, const struct rib *rib, const struct rib_route_q
     choice->rank = RIB_ROUTE_EXCLUDED;
     choice->freshness = RIB_STALE;
     choice->preference = choice->count = 0;
-    choice->is_weighted = choice->defers_doubt = false;
+    choice->is_weighted = choice->is_steered = choice->defers_doubt = false;
 }
 
 static enum rib_freshness
@@ -140,56 +133,11 @@ divide_weights(struct rib_choice *choice)
         uint32_t holders = 1;
         for (uint32_t k = 0; k < choice->count; k++) {
             const struct rib_import *other = choice->imports[k];
-            holders += k != i && rib_import_link(other) == rib_import_link(import) &&
-                       other->rule == import->rule &&
-                       compare_versions(other->offer, import->offer) == 0;
+            holders += k != i && rib_share_weight(other, import);
         }
         /* A weight of 0 is left only if all have it. */
         choice->shares[i] = (import->weight > 0 ? import->weight : 1u) * WEIGHT_SHARES / holders;
     }
-}
-
-/* Steps 4 and 5. */
-
-static const struct rib_offer *
-choose_offer(const struct rib_choice *choice, const struct rib_offer *named)
-{
-    const struct rib_import *best = choice->imports[0];
-    bool is_pinned = best->offer == named && choice->rank == 0;
-    for (uint32_t i = 1; i < choice->count; i++) {
-        int order = compare_versions(choice->imports[i]->offer, best->offer);
-        bool is_cheaper = costs_less(choice->imports[i], best) &&
-                          (rib_import_is_doubted(choice->rib, best) ||
-                              !rib_import_is_doubted(choice->rib, choice->imports[i]));
-        if (order == 0 ? is_cheaper : order > 0 && !is_pinned) {
-            best = choice->imports[i];
-        }
-    }
-    return best->offer;
-}
-
-static void
-keep_nearest(struct rib_choice *choice, const struct rib_offer *offer)
-{
-    struct rib_rank best;
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < choice->count; i++) {
-        const struct rib_import *import = choice->imports[i];
-        if (import->offer != offer) {
-            continue;
-        }
-        const struct rib_rank rank = rib_rank_of(choice->rib, import);
-        bool wins = true;
-        uint32_t step = kept == 0 ? 1 : rib_decide(&rank, &best, &wins);
-        if (step == 0 || step > RIB_DECIDE_BETTER) {
-            choice->imports[kept++] = import;
-        } else if (wins) {
-            best = rank;
-            choice->imports[0] = import;
-            kept = 1;
-        }
-    }
-    choice->count = kept;
 }
 
 static void
@@ -200,8 +148,16 @@ finish(struct rib_choice *choice, const struct rib_offer *named)
         remove_beaten(choice, shortens);
         remove_beaten(choice, costs_less);
         divide_weights(choice);
-    } else if (choice->count > 1) {
-        keep_nearest(choice, choose_offer(choice, named));
+    }
+    bool needs_hubs = false;
+    for (uint32_t i = 0; i < choice->count; i++) {
+        needs_hubs |= choice->imports[i]->is_steered ||
+                      (choice->is_weighted && rib_import_is_further(choice->imports[i]));
+    }
+    if (needs_hubs) {
+        rib_follow_hubs(choice, named);
+    } else if (!choice->is_weighted && choice->count > 1) {
+        rib_keep_nearest(choice, named);
     }
 }
 
@@ -212,6 +168,27 @@ rib_choose_in_offer(struct rib_choice *choice, const struct rib *rib,
     begin(choice, rib, query);
     add_offer(choice, offer);
     finish(choice, offer);
+}
+
+void
+rib_choose_in_export(struct rib_choice *choice, const struct rib *rib,
+    const struct rib_route_query *query, const struct rib_export *exported)
+{
+    const struct rib_offer *added[RIB_CHOICE_MAX];
+    uint32_t count = 0;
+    begin(choice, rib, query);
+    LIST_EACH (const struct rib_slot, slot, &exported->slots, in_export) {
+        const struct rib_offer *offer = slot->service->offer;
+        bool is_new = offer != NULL && count < RIB_CHOICE_MAX;
+        for (uint32_t i = 0; is_new && i < count; i++) {
+            is_new = added[i] != offer;
+        }
+        if (is_new) {
+            added[count++] = offer;
+            add_offer(choice, offer);
+        }
+    }
+    finish(choice, NULL);
 }
 
 const struct rib_offer *
@@ -249,7 +226,7 @@ is_steered(const struct rib *rib, const struct catalog_query *wanted, bool inclu
         LIST_EACH (const struct rib_import, import, &offer->candidates, in_offer) {
             const struct advertisement *out = kept_attributes(&import->out);
             first = first == NULL ? out : first;
-            if (import->has_weight || out->preference != first->preference ||
+            if (import->has_weight || import->is_steered || out->preference != first->preference ||
                 rib_session_at(rib, import->session)->doubted) {
                 return true;
             }
@@ -295,14 +272,20 @@ share_at(const struct rib_choice *choice, uint32_t index)
 bool
 rib_choice_rotates(const struct rib_choice *choice)
 {
-    bool rotates = !choice->is_weighted;
+    bool rotates = !choice->is_weighted && !choice->is_steered;
     for (uint32_t i = 0; rotates && choice->count > 1 && i < choice->count; i++) {
         rotates = choice->imports[i]->route_id == choice->imports[i]->announced_id;
     }
     return rotates;
 }
 
-/* The golden ratio sequence interleaves shares evenly, also if only each nth turn comes here. */
+/*
+ * The multiples of an irrational number interleave shares evenly, also if only each nth turn comes here. A hub may count the same
+ * turns as its caller, and sees only those of one share. So each hop takes another number: the golden ratio, and the roots of 2, 3 and 7.
+ */
+static const uint64_t strides[] = { UINT64_C(0x9e3779b97f4a7c15), UINT64_C(0x6a09e667f3bcc909),
+    UINT64_C(0xbb67ae8584caa73b), UINT64_C(0xa54ff53a5f1d36f1) };
+
 const struct rib_import *
 rib_choice_pick(const struct rib_choice *choice)
 {
@@ -314,10 +297,13 @@ rib_choice_pick(const struct rib_choice *choice)
     for (uint32_t i = 0; i < choice->count; i++) {
         total += share_at(choice, i);
     }
-    uint64_t point = (turn * UINT64_C(0x9e3779b97f4a7c15) >> 32) * total >> 32;
+    uint64_t point = (turn * strides[choice->query->hops % COUNT_OF(strides)] >> 32) * total >> 32;
     uint32_t chosen = 0;
     while (chosen + 1 < choice->count && point >= share_at(choice, chosen)) {
         point -= share_at(choice, chosen++);
+    }
+    if (choice->query->wish != NULL && choice->is_steered) {
+        *choice->query->wish = choice->wishes[chosen];
     }
     return choice->imports[chosen];
 }
@@ -353,13 +339,21 @@ rib_choice_lost_by(const struct rib_choice *choice, const struct rib_import *imp
     if (its.preference != choice->preference) {
         return "preference";
     }
+    for (uint32_t i = 0; i < choice->count; i++) {
+        const struct rib_import *other = choice->imports[i];
+        if (rib_import_link(other) == rib_import_link(import) && !outweighs(other, import) &&
+            (other->is_steered || import->is_steered ||
+                (rib_import_is_further(import) && other->offer == import->offer))) {
+            return "hub";
+        }
+    }
     if (choice->is_weighted) {
         return outweighs(winner, import) ? "weight" : costs_less(winner, import) ? "cost" : "hops";
     }
     if (winner->offer != import->offer) {
-        return compare_versions(winner->offer, import->offer) != 0 ? "version"
-               : costs_less(winner, import)                        ? "cost"
-                                                                   : "resources";
+        return rib_compare_versions(winner->offer, import->offer) != 0 ? "version"
+               : costs_less(winner, import)                            ? "cost"
+                                                                       : "resources";
     }
     const struct rib_rank best = rib_rank_of(choice->rib, winner);
     bool wins;
@@ -375,8 +369,8 @@ rib_choice_has_rival(const struct rib *rib, const struct rib_import *import)
     LIST_EACH (const struct rib_offer, offer, &import->offer->name->offers, in_name) {
         LIST_EACH (const struct rib_import, other, &offer->candidates, in_offer) {
             const struct advertisement *its = kept_attributes(&other->out);
-            if (other->has_weight || its->preference > own->preference || its->cost < own->cost ||
-                ++seen > RIB_CHOICE_MAX) {
+            if (other->has_weight || other->is_steered || its->preference > own->preference ||
+                its->cost < own->cost || ++seen > RIB_CHOICE_MAX) {
                 return true;
             }
         }

@@ -8,6 +8,8 @@
  *   4  version     else the newest one, and among offers that differ in resources the lowest cost
  *   5  within that offer: hops, cost and round trip, and then equal shares
  *
+ * Among the imports of one link, the keys of its hubs count after our own, and before step 4 (rib_steering.c).
+ *
  * Without a weight, a difference in preference or a failed probe, doubt counts only in step 5.
  * A damped link or a stopping hub still carries calls, and is no reason to run another version.
  *
@@ -28,15 +30,21 @@ struct rib_choice {
     enum rib_freshness freshness;
     uint32_t preference;
     bool is_weighted;
+    bool is_steered;   /* the keys of a hub have counted */
     bool defers_doubt; /* to step 5 */
     uint32_t count;
     const struct rib_import *imports[RIB_CHOICE_MAX];
     uint32_t shares[RIB_CHOICE_MAX]; /* only if it is weighted */
+    struct rib_wish
+        wishes[RIB_CHOICE_MAX]; /* only if it is steered; an import then stands once for each */
 };
 
 /* Choose within one offer. The choice borrows the query. */
 void rib_choose_in_offer(struct rib_choice *choice, const struct rib *rib,
     const struct rib_route_query *query, const struct rib_offer *offer);
+/* Choose among the offers behind an export in transit. */
+void rib_choose_in_export(struct rib_choice *choice, const struct rib *rib,
+    const struct rib_route_query *query, const struct rib_export *exported);
 /*
  * Choose among all offers that fit `wanted`. `named` is the one that the cluster has chosen, or
  * NULL. While it is healthy, its version wins step 4.
@@ -56,5 +64,26 @@ const char *rib_choice_lost_by(const struct rib_choice *choice, const struct rib
 
 /* Whether another offer of its name could win against the best import of the named offer. */
 bool rib_choice_has_rival(const struct rib *rib, const struct rib_import *import);
+
+/* For a call in transit: whether the import has the path and the rule that its caller has drawn. */
+bool rib_import_is_wished(const struct rib_import *import, const struct link_call *call);
+
+/* ---- For rib_choice.c ---- */
+
+/* rib_nearest.c */
+int rib_compare_versions(const struct rib_offer *a, const struct rib_offer *b);
+/* Steps 4 and 5, for a choice that has imports. `named` as above. */
+void rib_keep_nearest(struct rib_choice *choice, const struct rib_offer *named);
+
+/* rib_steering.c: finish a choice after step 2, or a weighted one after step 3, by the order of the hubs. */
+void rib_follow_hubs(struct rib_choice *choice, const struct rib_offer *named);
+
+/* Whether two imports share one weight. */
+static inline bool
+rib_share_weight(const struct rib_import *a, const struct rib_import *b)
+{
+    return rib_import_link(a) == rib_import_link(b) && a->rule == b->rule &&
+           rib_compare_versions(a->offer, b->offer) == 0;
+}
 
 #endif

@@ -114,7 +114,7 @@ rib_note_withdrawal(struct rib *rib, const struct rib_import *import)
 void
 rib_note_change(struct rib *rib, const struct rib_import *known, const struct advertisement *next)
 {
-    struct advertisement before = rib_import_in(known);
+    struct advertisement before = rib_import_announced(known);
     /* A lifetime passes, and a link elsewhere flaps: the function is the same. */
     before.ttl_ns = next->ttl_ns;
     before.doubted = next->doubted;
@@ -122,6 +122,7 @@ rib_note_change(struct rib *rib, const struct rib_import *known, const struct ad
     /* Classes come and go in each rolling deployment. */
     before.has_classes = next->has_classes;
     before.other_classes = next->other_classes;
+    before.steering = next->steering;
     bool changed = damping_is_on(&rib->config.damping) && is_wanted(known) &&
                    !rib_advertisement_equal(&before, next);
     struct rib_flaps *flaps = changed ? ensure_flaps(rib, known->session, known->route_id) : NULL;

@@ -157,6 +157,18 @@ note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason 
 }
 
 void
+rib_note_omitted_classes(const struct rib *rib, const struct rib_export *exported)
+{
+    if (rib->config.log != NULL) {
+        LOG_WARN(rib->config.log, "export.too_many_classes",
+            LOG_SPAN("link", rib->config.link_names[exported->link]),
+            LOG_SPAN("function", identity_name(exported->out.identity)),
+            LOG_TEXT("advice", "partners see only the first 64; remove tags in the export rule, or "
+                               "give origins different names"));
+    }
+}
+
+void
 rib_note_export_pruned(struct rib *rib, const struct rib_export *exported, enum prune_reason reason,
     struct span renamed_to)
 {

@@ -20,10 +20,14 @@ note_rules(struct rib_export *exported)
     exported->merge = first->merge;
     exported->rule = first->rule.index;
     exported->policy_number = first->rule.policy_number;
-    exported->has_several_rules = false;
+    exported->has_several_rules = exported->has_several_offers = false;
+    const struct rib_offer *offer = NULL;
     LIST_EACH (const struct rib_slot, slot, &exported->slots, in_export) {
         exported->has_several_rules |=
-            !span_equal(slot->rule_id, first->rule_id) && rib_slot_is_reachable(slot);
+            !span_equal(slot->rule_id, first->rule_id) && rib_slot_is_listed(slot);
+        exported->has_several_offers |=
+            offer != NULL && slot->service->offer != NULL && slot->service->offer != offer;
+        offer = offer == NULL ? slot->service->offer : offer;
     }
 }
 
@@ -218,14 +222,18 @@ export_rewrite(struct rib *rib, struct rib_export *old)
     struct rib_export *exported = NULL;
     struct advertisement out;
     struct arena scratch;
+    const bool was_complete = !old->omits_classes;
     note_rules(old);
     arena_init(&scratch, rib->config.mem);
-    if (rib_list_classes(old, &scratch, &out) &&
+    if (rib_list_classes(rib, old, &scratch, &out) &&
         !(rib_kept_equal(&old->out, &out) &&
             span_equal(identity_name(old->source), identity_name(first->facts.identity)))) {
         exported = export_create(rib, old->link, old->route_id, &out, first);
     }
     arena_destroy(&scratch);
+    if (was_complete && old->omits_classes) {
+        rib_note_omitted_classes(rib, old);
+    }
     if (exported == NULL) {
         return; /* Nothing has changed; or there is no memory, and the last announcement stays. */
     }
@@ -234,6 +242,7 @@ export_rewrite(struct rib *rib, struct rib_export *old)
         list_move(&exported->slots, &slot->in_export);
     }
     exported->restrictions = old->restrictions;
+    exported->omits_classes = old->omits_classes;
     note_rules(exported);
     /* The partner stores answers by the old terms until it hears of the change, so that cannot wait. */
     bool is_urgent = kept_attributes(&old->out)->cache.is_allowed;
@@ -303,6 +312,9 @@ leads_before(const struct rib_service *service, const struct rib_service *other)
     }
     if (service->import == NULL || other->import == NULL) {
         return service->import == NULL && other->import != NULL;
+    }
+    if (service->offer == other->offer) {
+        return service->order < other->order;
     }
     if (a->unreachable != b->unreachable) {
         return b->unreachable;
@@ -385,14 +397,14 @@ is_outside(const struct rib *rib, const struct rib_service *service, uint32_t li
 
 /*
  * A stand-in concerns only the links whose partners may have stored its answers. A next-best route
- * concerns only those that accept it and no better one.
+ * concerns only those that accept it and no better one to its origin.
  */
 static bool
 is_needless(struct rib *rib, const struct rib_service *service, uint32_t link,
     const struct policy_verdict *verdict)
 {
     if (verdict->action != POLICY_ACCEPT) {
-        return rib_is_stand_in(service) || service->route > 0;
+        return rib_is_stand_in(service) || !rib_is_on_first_route(service);
     }
     return rib_is_stand_in(service) ? !verdict->out.cache.is_allowed
                                     : rib_is_outranked(rib, service, link, &verdict->out);
@@ -797,14 +809,18 @@ rib_service_review(struct rib *rib, struct rib_service *service)
 }
 
 void
-rib_service_lead(struct rib *rib, const struct rib_service *service)
+rib_follow_order(struct rib *rib, const struct rib_offer *offer)
 {
     for (uint32_t link = 0; link < rib->config.link_count; link++) {
-        struct rib_slot *slot = rib_slot_find(rib, link, service);
-        if (slot != NULL && slot->exported != NULL && slot != rib_first_slot(slot->exported) &&
-            rib_first_slot(slot->exported)->service->offer == service->offer) {
-            list_move(slot->exported->slots.next, &slot->in_export);
-            export_rewrite(rib, slot->exported);
+        LIST_EACH (const struct rib_service, service, &offer->transit, in_offer) {
+            struct rib_slot *slot = rib_slot_find(rib, link, service);
+            const struct rib_service *first = slot == NULL || slot->exported == NULL
+                                                  ? service
+                                                  : rib_first_slot(slot->exported)->service;
+            if (first->offer == offer && service->order < first->order) {
+                list_move(slot->exported->slots.next, &slot->in_export);
+                export_rewrite(rib, slot->exported);
+            }
         }
     }
 }

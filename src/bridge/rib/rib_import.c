@@ -36,44 +36,15 @@ static void
 import_destroy(struct rib *rib, struct rib_import *import)
 {
     rib_parts_destroy(rib, import);
-    kept_drop(&rib->kept, &import->in);
-    kept_drop(&rib->kept, &import->out);
-    mem_give(rib->config.mem, import, sizeof(*import));
-}
-
-static bool
-passes_block(const struct rib *rib, const struct text_list *path)
-{
-    return rib->config.passes_block != NULL && rib->config.passes_block(rib->config.owner, path);
-}
-
-/* Reasons that no rule is asked about. true: `reason` is one. */
-static bool
-is_refused_anyway(
-    const struct rib *rib, uint32_t link, const struct advertisement *in, enum prune_reason *reason)
-{
-    const struct text_list *path = &in->path;
-    struct span far = rib->config.link_federations[link];
-    if (rib_path_loops(path, in->hops_left, rib->config.federation) ||
-        span_equal(in->origin, rib->config.federation)) {
-        *reason = PRUNE_LOOP;
-        return true;
-    }
-    if (passes_block(rib, path)) {
-        *reason = PRUNE_OPERATOR;
-        return true;
-    }
-    /* A path that does not start at the origin and end at the far side was not made by a bridge. */
-    *reason = PRUNE_INVALID;
-    return !rib_path_ends_with(path, far) || !span_equal(path->items[0], in->origin);
+    rib_part_free(rib, import);
 }
 
 bool
 rib_import_is_for_rules(const struct rib *rib, const struct rib_import *import)
 {
     enum prune_reason reason;
-    const struct advertisement in = rib_import_in(import);
-    return !import->blocked && !is_refused_anyway(rib, rib_import_link(import), &in, &reason) &&
+    const struct advertisement in = rib_import_announced(import);
+    return !import->blocked && !rib_refuses_route(rib, rib_import_link(import), &in, &reason) &&
            !rib_is_too_long(rib_link_of(rib, import->session)->policy, &in);
 }
 
@@ -85,9 +56,8 @@ judge(
     uint32_t link = session_id_link(session);
     enum prune_reason reason;
     *verdict = (struct rib_verdict){ .of.rule = POLICY_NO_RULE };
-    if (is_refused_anyway(rib, link, in, &reason)) {
-        verdict->of.reason =
-            reason == PRUNE_OPERATOR ? SPAN("its path has a blocked partner") : SPAN_NONE;
+    if (rib_refuses_route(rib, link, in, &reason)) {
+        verdict->of.reason = reason == PRUNE_OPERATOR ? SPAN(RIB_TEXT_BLOCKED) : SPAN_NONE;
         return reason;
     }
     if (rib_is_too_long(rib->links[link].policy, in)) {
@@ -112,7 +82,7 @@ needs_slot(struct rib *rib, uint32_t session, const struct advertisement *in)
     uint32_t link = session_id_link(session);
     enum prune_reason reason;
     struct rib_verdict verdict;
-    if (is_refused_anyway(rib, link, in, &reason) || rib_is_too_long(rib->links[link].policy, in)) {
+    if (rib_refuses_route(rib, link, in, &reason) || rib_is_too_long(rib->links[link].policy, in)) {
         return false;
     }
     (void)rib_evaluate_route(rib, link, in, &verdict);
@@ -128,7 +98,7 @@ import_create(struct rib *rib, uint32_t session, const struct link_route *route,
     if (import == NULL) {
         return NULL;
     }
-    bool kept = kept_set(&rib->kept, &import->in, &route->advertisement);
+    bool kept = rib_parts_keep(rib, import, &route->advertisement, verdict->classes);
     if (kept && verdict->of.action == POLICY_ACCEPT) {
         kept = kept_set(&rib->kept, &import->out, &verdict->of.out);
     }
@@ -188,6 +158,7 @@ become_candidate(struct rib *rib, struct rib_import *import)
     rib_session_at(rib, import->session)->reporting.changes++;
     rib_offer_add(rib, offer, import);
     rib_parts_offer(rib, import);
+    rib_review_ids(rib, import);
 }
 
 static void
@@ -218,7 +189,7 @@ retire(struct rib *rib, struct rib_import *import)
     rib_offer_remove(rib, import);
 }
 
-/* Whether only the lifetime, the health and the further classes of the route differ. */
+/* Whether only the lifetime, the health, the steering and the further classes of the route differ. */
 static bool
 is_same_function(const struct kept *before, const struct kept *after)
 {
@@ -228,6 +199,7 @@ is_same_function(const struct kept *before, const struct kept *after)
     view.unreachable = kept_attributes(after)->unreachable;
     view.has_classes = kept_attributes(after)->has_classes;
     view.other_classes = kept_attributes(after)->other_classes;
+    view.steering = kept_attributes(after)->steering;
     view.spec = kept_view(after).spec; /* it may follow its digest */
     return rib_kept_equal(after, &view);
 }
@@ -271,7 +243,7 @@ notify_narrowing(const struct rib *rib, const struct rib_import *import)
         has_answers = has_answers || is_cached(rib, part);
     }
     if (has_answers && import->policy_number != link->policy_number) {
-        const struct advertisement in = rib_import_in(import);
+        const struct advertisement in = rib_import_announced(import);
         if (policy_narrows_classes(link->old, link->policy, POLICY_IMPORT, &in, rib->now)) {
             notify_parts(rib, import, RIB_IMPORT_ENDS);
         }
@@ -282,7 +254,8 @@ notify_narrowing(const struct rib *rib, const struct rib_import *import)
 static bool
 is_reclassified(const struct rib_import *known, const struct rib_import *next)
 {
-    return kept_attributes(&known->in) == kept_attributes(&next->in) &&
+    return known->in.attributes == next->in.attributes &&
+           known->whole.attributes == next->whole.attributes &&
            (known->classes != next->classes ||
                !span_equal(kept_attributes(&known->out)->other_classes,
                    kept_attributes(&next->out)->other_classes));
@@ -389,7 +362,7 @@ route_of(const struct rib_import *import)
     return (struct link_route){
         .route_id = import->route_id,
         .digest = import->digest,
-        .advertisement = rib_import_in(import),
+        .advertisement = rib_import_announced(import),
     };
 }
 
@@ -543,7 +516,7 @@ rib_learn(struct rib *rib, uint32_t session, const struct link_route *route)
     rib->changes++;
     struct rib_import *known = rib_find_import(rib, session, route->route_id);
     if (known != NULL && known->digest == route->digest &&
-        rib_kept_equal(&known->in, &route->advertisement)) {
+        rib_kept_equal(rib_import_route(known), &route->advertisement)) {
         confirm(rib, known);
         return known;
     }
@@ -642,6 +615,7 @@ rib_rejudge_import(struct rib *rib, struct rib_import *import)
         rib_parts_note(rib, import, &verdict);
         rib_mark_judged(rib, import);
         follow_policy(rib, import);
+        rib_review_ids(rib, import);
         return;
     }
     if (verdict.of.action != POLICY_ACCEPT) {
@@ -723,9 +697,9 @@ rib_free_imports(struct rib *rib)
 void
 rib_follow_blocks(struct rib *rib, struct rib_import *import)
 {
-    const struct advertisement in = rib_import_in(import);
+    const struct advertisement in = rib_import_announced(import);
     bool was_covered = import->state == RIB_IMPORT_REJECTED && import->reason == PRUNE_OPERATOR;
-    if (was_covered != passes_block(rib, &in.path)) {
+    if (was_covered != rib_passes_block(rib, &in.path) || provider_classes_further(&in) != 0) {
         rib->changes++;
         rib_rejudge_import(rib, import);
     }

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * rib_listing.c - which services an export announces. A route has one origin and one path, so it
- * lists the classes of our own providers, or else those behind one path.
+ * rib_listing.c - which services an export announces. The first one gives the route its origin and path, and the classes of that
+ * path come first. Those of other paths follow with their further ways (provider_class.h).
  */
 #include "base/minmax.h"
 #include "bridge/rib/rib_state.h"
+#include "policy/steering.h"
 
 bool
-rib_slot_is_reachable(const struct rib_slot *slot)
+rib_slot_has_first_way(const struct rib_slot *slot)
 {
     const struct rib_service *first = rib_first_slot(slot->exported)->service;
     const struct rib_service *service = slot->service;
@@ -16,30 +17,14 @@ rib_slot_is_reachable(const struct rib_slot *slot)
                                        &kept_attributes(&first->facts)->path));
 }
 
-/* The classes of a route, each once, and the oldest first. */
-struct listing {
-    const struct advertisement *classes[PROVIDER_CLASSES_MAX];
-    uint64_t ids[PROVIDER_CLASSES_MAX];
-    uint32_t count;
-    size_t size;
-};
-
-static void
-add_class(struct listing *listing, const struct advertisement *one)
+/* Calls for a further way name their classes, so each bridge on both paths must honour those. */
+bool
+rib_slot_is_listed(const struct rib_slot *slot)
 {
-    size_t size = listing->count == 0 ? 0 : listing->size + provider_class_size(one);
-    if (listing->count == PROVIDER_CLASSES_MAX || size > PROVIDER_CLASSES_SIZE_MAX) {
-        return;
-    }
-    uint64_t id = provider_class_id(one);
-    for (uint32_t i = 0; i < listing->count; i++) {
-        if (listing->ids[i] == id) {
-            return;
-        }
-    }
-    listing->ids[listing->count] = id;
-    listing->classes[listing->count++] = one;
-    listing->size = size;
+    const struct rib_service *first = rib_first_slot(slot->exported)->service;
+    return rib_slot_has_first_way(slot) ||
+           (slot->service->offer != NULL && kept_attributes(&slot->service->facts)->has_classes &&
+               kept_attributes(&first->facts)->has_classes);
 }
 
 static struct cache_terms
@@ -58,51 +43,127 @@ narrow_terms(const struct cache_terms *a, const struct cache_terms *b)
     };
 }
 
+/* The caller applies these without knowing the provider. */
+static void
+add_terms(struct advertisement *way, const struct advertisement *one)
+{
+    way->cache = narrow_terms(&way->cache, &one->cache);
+    way->timeout_ms = (uint32_t)max_u64(way->timeout_ms, one->timeout_ms);
+    way->uncompressed |= one->uncompressed;
+}
+
+/* The classes of a route, each once for each path, and the oldest first. The first class of a path has the terms of them all. */
+struct listing {
+    struct arena *arena;
+    struct advertisement *classes; /* PROVIDER_CLASSES_MAX */
+    uint64_t ids[PROVIDER_CLASSES_MAX];
+    uint64_t paths[PROVIDER_CLASSES_MAX]; /* hashes */
+    uint32_t count;
+    size_t size;
+    bool is_incomplete;
+};
+
+static void
+add_class(struct listing *listing, const struct advertisement *one, uint64_t path)
+{
+    const uint64_t id = provider_class_id(one);
+    struct advertisement *same = NULL;
+    struct advertisement *way = NULL;
+    for (uint32_t i = 0; same == NULL && i < listing->count; i++) {
+        if (listing->paths[i] == path) {
+            way = way == NULL ? &listing->classes[i] : way;
+            same = listing->ids[i] == id ? &listing->classes[i] : NULL;
+        }
+    }
+    if (way != NULL) {
+        add_terms(way, one);
+    }
+    const struct text_list *first = listing->count == 0 ? &one->path : &listing->classes[0].path;
+    const bool is_known = same != NULL && span_equal(same->steering, one->steering);
+    /* A whole class is more than joined steering adds to the list. */
+    const size_t size =
+        listing->size + (listing->count == 0 || is_known ? 0 : provider_class_size(one, first));
+    if (size > PROVIDER_CLASSES_SIZE_MAX ||
+        (same == NULL && listing->count == PROVIDER_CLASSES_MAX)) {
+        listing->is_incomplete = true;
+        return;
+    }
+    listing->size = size;
+    if (same != NULL) {
+        same->steering = steering_join(same->steering, one->steering, listing->arena);
+        return;
+    }
+    listing->ids[listing->count] = id;
+    listing->paths[listing->count] = path;
+    listing->classes[listing->count++] = *one;
+}
+
+static void
+add_classes(struct listing *listing, const struct rib *rib, const struct rib_export *exported,
+    bool of_first_way)
+{
+    LIST_EACH (const struct rib_slot, slot, &exported->slots, in_export) {
+        if (rib_slot_has_first_way(slot) == of_first_way && rib_slot_is_listed(slot)) {
+            const struct advertisement *one = kept_attributes(&slot->out);
+            add_class(listing, one, text_list_fold(&rib->config.hash_key, 0, &one->path));
+        }
+    }
+}
+
 bool
-rib_list_classes(const struct rib_export *exported, struct arena *arena, struct advertisement *out)
+rib_list_classes(const struct rib *rib, struct rib_export *exported, struct arena *arena,
+    struct advertisement *out)
 {
     *out = kept_view(&rib_first_slot(exported)->out);
+    exported->omits_classes = false;
     if (exported->slots.next == exported->slots.prev || !out->has_classes) {
         return true;
     }
-    struct listing listing = { .count = 0 };
-    LIST_EACH (const struct rib_slot, slot, &exported->slots, in_export) {
-        if (rib_slot_is_reachable(slot)) {
-            const struct advertisement *one = kept_attributes(&slot->out);
-            add_class(&listing, one);
-            /* The caller applies these without knowing the provider. */
-            out->cache = narrow_terms(&out->cache, &one->cache);
-            out->timeout_ms = (uint32_t)max_u64(out->timeout_ms, one->timeout_ms);
-            out->uncompressed |= one->uncompressed;
-        }
+    struct listing listing = { .arena = arena,
+        .classes = arena_take_raw(arena, PROVIDER_CLASSES_MAX * sizeof(struct advertisement)) };
+    if (listing.classes == NULL) {
+        return false;
     }
-    return provider_classes_encode(
-        &listing.classes[1], listing.count - 1, arena, &out->other_classes);
+    add_classes(&listing, rib, exported, true);
+    add_classes(&listing, rib, exported, false);
+    exported->omits_classes = listing.is_incomplete;
+    add_terms(out, &listing.classes[0]);
+    out->steering = listing.classes[0].steering;
+    const struct advertisement *others[PROVIDER_CLASSES_MAX];
+    for (uint32_t i = 1; i < listing.count; i++) {
+        struct advertisement *one = &listing.classes[i];
+        uint32_t way = 0;
+        while (listing.paths[way] != listing.paths[i]) {
+            way++;
+        }
+        add_terms(one, &listing.classes[way]);
+        one->cost = listing.classes[way].cost;
+        others[i - 1] = one;
+    }
+    return provider_classes_encode(others, listing.count - 1, arena, out);
 }
 
 static bool
-follows_other_route(const struct rib_service *service)
+has_same_origin(const struct rib_service *a, const struct rib_service *b)
 {
-    LIST_EACH (const struct rib_service, better, &service->offer->transit, in_offer) {
-        if (better == service || better->route != service->route) {
-            return better != service;
-        }
-    }
-    return false;
+    return span_equal(kept_attributes(&a->facts)->origin, kept_attributes(&b->facts)->origin);
 }
 
 /*
- * Only the rules count here. A partner on the path of the best route gets no other one in its
+ * Only the rules count here. A partner on the path of an origin's best route gets no other one in its
  * place: two federations would then keep each other's routes alive after the origin has gone.
  */
 bool
 rib_is_outranked(struct rib *rib, const struct rib_service *service, uint32_t link,
     const struct advertisement *out)
 {
-    if (service->offer == NULL || !follows_other_route(service)) {
+    if (service->offer == NULL || service->route == 0) {
         return false;
     }
     LIST_EACH (const struct rib_service, better, &service->offer->transit, in_offer) {
+        if (!has_same_origin(better, service)) {
+            continue;
+        }
         const struct advertisement facts = kept_view(&better->facts);
         struct policy_verdict verdict;
         (void)rib_evaluate_further(rib, link, POLICY_EXPORT, &facts, &verdict);

@@ -119,6 +119,7 @@ rib_advertisement_equal(const struct advertisement *a, const struct advertisemen
            a->ttl_ns == b->ttl_ns && a->timeout_ms == b->timeout_ms &&
            span_equal(a->spec_digest, b->spec_digest) && (a->spec.size > 0) == (b->spec.size > 0) &&
            cache_terms_equal(&a->cache, &b->cache) && a->has_classes == b->has_classes &&
+           span_equal(a->shared_id, b->shared_id) && span_equal(a->steering, b->steering) &&
            span_equal(a->other_classes, b->other_classes);
 }
 
@@ -127,6 +128,30 @@ rib_kept_equal(const struct kept *kept, const struct advertisement *other)
 {
     const struct advertisement view = kept_view(kept);
     return rib_advertisement_equal(&view, other);
+}
+
+static uint64_t
+sum_class_ids(const struct advertisement *route)
+{
+    struct provider_classes classes;
+    uint64_t sum = 0;
+    provider_classes_begin(&classes, route);
+    do {
+        sum += provider_class_id(&classes.one);
+    } while (provider_classes_next(&classes));
+    return sum;
+}
+
+/* Each bridge of a partner lists the classes in the order in which it has met
+ * their providers, and takes terms such as the cost and the lifetime from the first. */
+bool
+rib_equals_for_rules(const struct kept *route, const struct advertisement *in)
+{
+    const struct advertisement other = kept_view(route);
+    return function_identity_equal(&other.identity, &in->identity) &&
+           text_list_same(&other.resources, &in->resources) &&
+           span_equal(other.origin, in->origin) && text_list_equal(&other.path, &in->path) &&
+           other.hops_left == in->hops_left && sum_class_ids(&other) == sum_class_ids(in);
 }
 
 /* What another bridge, or we, brought here is not ours to export; what every node has is nobody's. */

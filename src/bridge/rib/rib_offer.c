@@ -102,8 +102,9 @@ takes_calls_of(const struct rib_import *other, const struct rib_import *import)
     uint32_t own = kept_attributes(&import->out)->preference;
     bool is_backup = import->weight > 0 &&
                      kept_attributes(&other->out)->cost > kept_attributes(&import->out)->cost;
-    return its == own ? (other->has_weight || import->has_weight) && other->weight > 0 && !is_backup
-                      : its > own;
+    bool is_steered =
+        other->has_weight || import->has_weight || other->is_steered || import->is_steered;
+    return its == own ? is_steered && other->weight > 0 && !is_backup : its > own;
 }
 
 bool
@@ -196,7 +197,13 @@ void
 rib_offer_add(struct rib *rib, struct rib_offer *offer, struct rib_import *import)
 {
     inherit_age(offer, import);
-    list_push(&offer->candidates, &import->in_offer);
+    /* Further ways come last, so that they push no session out of the candidates that a choice sees. */
+    struct list *before = &offer->candidates;
+    while (!rib_import_is_further(import) && before->prev != &offer->candidates &&
+           rib_import_is_further(CONTAINER_OF(before->prev, struct rib_import, in_offer))) {
+        before = before->prev;
+    }
+    list_push(before, &import->in_offer);
     offer->lost_to_outage = false;
     offer->loss = (struct rib_loss){ .age_ms = 0 };
     rib_note_imported(rib, import);

@@ -64,6 +64,37 @@ rib_may_offer(const struct rib *rib, const struct rib_import *import)
 }
 
 bool
+rib_may_pass(const struct rib *rib, const struct rib_import *import)
+{
+    const struct rib_name *name = local_name(rib, import->offer);
+    if (name == NULL || name->services == NULL) {
+        return true;
+    }
+    const struct function_identity offered = rib_offer_identity(import->offer);
+    const struct function_identity far = spelling_rename(&offered, identity_name(name->identity));
+    return span_equal(identity_view(name->services->facts.identity).function_id, far.function_id) ||
+           rib_may_offer(rib, import);
+}
+
+bool
+rib_offer_meets_local(const struct rib *rib, const struct rib_offer *offer)
+{
+    const struct rib_name *name = local_name(rib, offer);
+    return name != NULL && name->providers > 0;
+}
+
+uint32_t
+rib_balancing_providers(const struct rib *rib, const struct rib_import *import)
+{
+    if (policy_settings(rib_link_of(rib, import->session)->policy)->overlap !=
+        POLICY_OVERLAP_BALANCE) {
+        return 0;
+    }
+    const struct rib_name *name = local_name(rib, import->offer);
+    return name == NULL ? 0 : name->providers;
+}
+
+bool
 rib_offer_is_fallback(const struct rib *rib, const struct rib_offer *offer)
 {
     return offer->chosen != NULL && defers_to_local(rib, offer->chosen, local_name(rib, offer));

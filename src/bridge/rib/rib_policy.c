@@ -377,30 +377,56 @@ count_for_link(struct rib_link *link, enum policy_direction direction,
     }
 }
 
-/* Whether the candidate exports another class of this function of our cluster under the lost name. */
+/* No rule can send a function in transit to a federation that it has passed, or beyond its last hop. */
 static bool
-remains_exported(const struct rib *rib, const struct rib_comparer *comparer,
+can_reach(const struct rib *rib, uint32_t link, const struct advertisement *facts)
+{
+    return facts->path.count <= 1 ||
+           rib_path_may_enter(&facts->path, facts->hops_left, rib->config.link_federations[link]);
+}
+
+/* Whether the candidate exports this other provider of the same version and resources under the lost name. */
+static bool
+keeps_name(const struct rib_comparer *comparer, const struct rib_service *one,
+    const struct advertisement *facts, const struct rib_difference *loss)
+{
+    const struct advertisement other = kept_view(&one->facts);
+    struct policy_verdict then;
+    if (rib_is_stand_in(one) ||
+        version_compare(other.identity.version, facts->identity.version) != 0 ||
+        !text_list_equal(&other.resources, &facts->resources)) {
+        return false;
+    }
+    (void)rib_evaluate(loss->at.ns == 0 ? comparer->now : loss->at, comparer->wanted, POLICY_EXPORT,
+        &other, comparer->scratch, &then);
+    return then.action == POLICY_ACCEPT && span_equal(then.out.identity.name, loss->before);
+}
+
+/* Whether another class of our cluster, or another origin, keeps the name that the candidate takes from `facts`. */
+static bool
+remains_exported(const struct rib *rib, uint32_t link, const struct rib_comparer *comparer,
     const struct advertisement *facts, const struct rib_difference *loss)
 {
     const struct rib_name *name = rib_name_find(rib, facts->identity.name);
-    if (name == NULL || !policy_settings(comparer->wanted)->tests_classes[POLICY_EXPORT]) {
+    if (name == NULL) {
         return false;
     }
-    for (const struct rib_service *one = name->services; one != NULL; one = one->next_of_name) {
-        const struct advertisement other = kept_view(&one->facts);
-        struct policy_verdict then;
-        if (rib_is_stand_in(one) || !text_list_equal(&other.path, &facts->path) ||
-            version_compare(other.identity.version, facts->identity.version) != 0 ||
-            !text_list_equal(&other.resources, &facts->resources)) {
-            continue;
-        }
-        (void)rib_evaluate(loss->at.ns == 0 ? comparer->now : loss->at, comparer->wanted,
-            POLICY_EXPORT, &other, comparer->scratch, &then);
-        if (then.action == POLICY_ACCEPT && span_equal(then.out.identity.name, loss->before)) {
-            return true;
+    const bool may_differ =
+        facts->path.count > 1 || policy_settings(comparer->wanted)->tests_classes[POLICY_EXPORT];
+    bool remains = false;
+    for (const struct rib_service *one = name->services; may_differ && one != NULL;
+         one = one->next_of_name) {
+        remains = remains || keeps_name(comparer, one, facts, loss);
+    }
+    LIST_EACH (const struct rib_offer, offer, &name->offers, in_name) {
+        LIST_EACH (const struct rib_service, one, &offer->transit, in_offer) {
+            const struct advertisement *other = kept_attributes(&one->facts);
+            remains = remains ||
+                      (!span_equal(other->origin, facts->origin) && can_reach(rib, link, other) &&
+                          keeps_name(comparer, one, facts, loss));
         }
     }
-    return false;
+    return remains;
 }
 
 static struct rib_difference
@@ -411,7 +437,8 @@ find_difference(struct rib *rib, const struct rib_link *port, enum policy_direct
         rib->now, &rib->candidate_scratch };
     arena_reset(&rib->candidate_scratch);
     struct rib_difference found = rib_find_difference(&comparer, facts, today);
-    if (found.kind == RIB_VANISHES && remains_exported(rib, &comparer, facts, &found)) {
+    if (found.kind == RIB_VANISHES &&
+        remains_exported(rib, (uint32_t)(port - rib->links), &comparer, facts, &found)) {
         found.kind = RIB_ALTERED;
         found.after = found.before;
     }
@@ -425,14 +452,6 @@ rib_service_compared(struct rib *rib, uint32_t link, const struct rib_service *s
     if (is_comparing(&port->candidate)) {
         port->candidate.left -= rib_flag_set(port, RIB_UNCOMPARED, service, false);
     }
-}
-
-/* No rule can send a function in transit to a federation that it has passed, or beyond its last hop. */
-static bool
-can_reach(const struct rib *rib, uint32_t link, const struct advertisement *facts)
-{
-    return facts->path.count <= 1 ||
-           rib_path_may_enter(&facts->path, facts->hops_left, rib->config.link_federations[link]);
 }
 
 bool
@@ -490,6 +509,15 @@ rib_compare_transit(struct rib *rib, uint32_t link, const struct advertisement *
     }
 }
 
+static bool
+may_have_other_origin(const struct rib_service *service)
+{
+    const struct rib_offer *offer = service->offer;
+    return offer == NULL ? !list_empty(&service->name->offers)
+                         : service->name->services != NULL ||
+                               offer->candidates.next != offer->candidates.prev;
+}
+
 uint32_t
 rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *service)
 {
@@ -501,13 +529,15 @@ rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *se
     uint32_t next = link;
     for (; next < rib->config.link_count; next++) {
         struct rib_link *port = &rib->links[next];
+        /* Which other origins reach a link depends on its partner. */
         if (port->policy != first->policy || port->candidate.policy != first->candidate.policy ||
+            (next > link && found.function.size > 0 && may_have_other_origin(service)) ||
             !is_comparing(&port->candidate) || !rib_flag_get(port, RIB_UNCOMPARED, service)) {
             break;
         }
         /* A next-best route counts only for a link that has it, or that may get it. */
         if (can_reach(rib, next, &facts) &&
-            (service->route == 0 || rib_slot_find(rib, next, service) != NULL ||
+            (rib_is_on_first_route(service) || rib_slot_find(rib, next, service) != NULL ||
                 (found.function.size > 0 && found.kind == RIB_APPEARS))) {
             count_for_link(port, POLICY_EXPORT, &today, rib_heed_holder(rib, next, &facts, found));
         }
@@ -566,30 +596,6 @@ struct duplicate {
     bool is_compared;
 };
 
-static uint64_t
-sum_class_ids(const struct advertisement *route)
-{
-    struct provider_classes classes;
-    uint64_t sum = 0;
-    provider_classes_begin(&classes, route);
-    do {
-        sum += provider_class_id(&classes.one);
-    } while (provider_classes_next(&classes));
-    return sum;
-}
-
-/* Whether rules see the same in both. Each bridge of a partner lists the classes in the order in which it has met
- * their providers, and takes terms such as the cost and the lifetime from the first. */
-static bool
-equals_for_rules(const struct rib_import *import, const struct advertisement *in)
-{
-    const struct advertisement other = rib_import_in(import);
-    return function_identity_equal(&other.identity, &in->identity) &&
-           text_list_same(&other.resources, &in->resources) &&
-           span_equal(other.origin, in->origin) && text_list_equal(&other.path, &in->path) &&
-           other.hops_left == in->hops_left && sum_class_ids(&other) == sum_class_ids(in);
-}
-
 static struct duplicate
 find_duplicate(const struct rib *rib, uint32_t session, uint64_t route_id, uint64_t digest,
     const struct advertisement *in)
@@ -600,7 +606,7 @@ find_duplicate(const struct rib *rib, uint32_t session, uint64_t route_id, uint6
         const struct rib_import *same =
             other->id == session ? NULL : rib_find_import(rib, other->id, route_id);
         if (same != NULL && !same->blocked &&
-            (same->digest == digest || equals_for_rules(same, in))) {
+            (same->digest == digest || rib_equals_for_rules(rib_import_route(same), in))) {
             found.is_evaluated = found.is_evaluated || same->judged == link->stamp;
             found.is_compared = found.is_compared || same->compared == link->candidate.stamp;
         }
@@ -665,9 +671,14 @@ compare_route(struct rib *rib, struct rib_link *link, const struct advertisement
     arena_reset(&rib->candidate_scratch);
     provider_classes_begin(&classes, in);
     do {
-        const struct rib_comparer comparer = { policy_for_class(link->policy, &classes),
-            policy_for_class(link->candidate.policy, &classes), POLICY_IMPORT, rib->now,
-            &rib->candidate_scratch };
+        enum prune_reason reason;
+        const bool is_refused =
+            rib_refuses_way(rib, (uint32_t)(link - rib->links), &classes.one, &reason);
+        const struct rib_comparer comparer = {
+            is_refused ? NULL : policy_for_class(link->policy, &classes),
+            is_refused ? NULL : policy_for_class(link->candidate.policy, &classes), POLICY_IMPORT,
+            rib->now, &rib->candidate_scratch
+        };
         struct policy_verdict today;
         (void)rib_evaluate(
             rib->now, comparer.in_use, POLICY_IMPORT, &classes.one, comparer.scratch, &today);
@@ -737,7 +748,7 @@ rib_count_import_verdict(struct rib *rib, uint32_t session, const struct link_ro
 void
 rib_compare_import(struct rib *rib, const struct rib_import *import)
 {
-    const struct advertisement in = rib_import_in(import);
+    const struct advertisement in = rib_import_announced(import);
     if (!find_duplicate(rib, import->session, import->route_id, import->digest, &in).is_compared) {
         compare_route(rib, rib_link_of(rib, import->session), &in);
     }

@@ -28,6 +28,12 @@ rib_import_in(const struct rib_import *import)
 }
 
 struct advertisement
+rib_import_announced(const struct rib_import *import)
+{
+    return kept_view(rib_import_route(import));
+}
+
+struct advertisement
 rib_import_out(const struct rib_import *import)
 {
     return kept_view(&import->out);

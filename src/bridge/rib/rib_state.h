@@ -18,7 +18,8 @@
  *   rib_events.c   the last rejects and prunes                rib_hear.c    how fresh imports are
  *   rib_read.c     what others read                           rib_name.c    names, hashes, comparing
  *   rib_twins.c    entries that a node may run instead        rib_slots.c   the state of a service on a link
- *   rib_evaluate.c a policy's verdict
+ *   rib_evaluate.c a policy's verdict                         rib_shared_id.c one id for steered imports
+ *   rib_steering.c the choice of the hubs                     rib_nearest.c the choice without keys
  */
 #ifndef BRIDGE_RIB_RIB_STATE_H
 #define BRIDGE_RIB_RIB_STATE_H
@@ -38,6 +39,9 @@ struct rib_name {
     uint32_t pins; /* somebody walks its offers: it stays */
     struct list offers;
     struct rib_service *services; /* of our own nodes, linked by next_of_name */
+    /* rib_shared_id.c: the link whose rule last let imports share an id, and its policy's number then; 0: none did. */
+    uint32_t sharing_link;
+    uint32_t sharing_policy;
 };
 
 static_assert(POLICY_RETRIES_MAX <= UINT8_MAX, "an import stores its retries in one byte");
@@ -66,8 +70,17 @@ struct rib_service {
     uint32_t number; /* its bit in each rib_bits; used again when it is gone */
     uint32_t twins;  /* other services that a call for this one also matches (rib_twins.c) */
     bool had_twins;  /* when its slots were last reviewed */
-    uint8_t route;   /* the rank of its route among those of `offer`; 0: the best */
+    uint8_t route;   /* the rank of its route among those of `offer`; 0: the best of its origin */
+    bool is_further; /* its origin is not that of the best route */
+    uint16_t order;  /* its place in rib_offer.transit */
 };
+
+/* Whether it is our own, or of the best route of its offer. Only the reject of such a service is counted. */
+static inline bool
+rib_is_on_first_route(const struct rib_service *service)
+{
+    return service->route == 0 && !service->is_further;
+}
 
 static inline bool
 rib_is_stand_in(const struct rib_service *service)
@@ -342,12 +355,18 @@ struct advertisement rib_facts_of_provider(
 /* The same function with the same resources. */
 bool rib_kept_is_one(const struct kept *kept, const struct advertisement *other);
 bool rib_kept_equal(const struct kept *kept, const struct advertisement *other);
+/* Whether rules see the same in both routes. */
+bool rib_equals_for_rules(const struct kept *route, const struct advertisement *in);
 bool rib_advertisement_equal(const struct advertisement *a, const struct advertisement *b);
 
 /* rib_evaluate.c. The verdict of any policy, which may be NULL. Returns why, of a reject. */
 enum prune_reason rib_evaluate(struct wall at, const struct policy *policy,
     enum policy_direction direction, const struct advertisement *facts, struct arena *arena,
     struct policy_verdict *verdict);
+
+/* Reasons against the path of a route or class that no rule is asked about. true: `reason` is one. */
+bool rib_refuses_way(const struct rib *rib, uint32_t link, const struct advertisement *in,
+    enum prune_reason *reason);
 
 /* rib_policy.c */
 bool rib_policies_init(struct rib *rib);
@@ -390,18 +409,34 @@ void rib_service_judged(struct rib *rib, uint32_t link, const struct rib_service
 /* Compare a service for this link, and for the following ones that have the same policy and candidate. Returns for how many. */
 uint32_t rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *service);
 
+#define RIB_TEXT_BLOCKED "its path has a blocked partner"
+
+static inline bool
+rib_passes_block(const struct rib *rib, const struct text_list *path)
+{
+    return rib->config.passes_block != NULL && rib->config.passes_block(rib->config.owner, path);
+}
+
 /* rib_parts.c. The verdict of the import policy on some classes of a route. */
 struct rib_verdict {
     struct policy_verdict of; /* its `out` lists those classes */
     uint64_t classes;         /* as in struct rib_import */
     struct rib_verdict *next; /* on other accepted classes, or NULL */
 };
+/* Whether rib_refuses_way() holds for each way of the route. `reason` is that of the first. */
+bool rib_refuses_route(const struct rib *rib, uint32_t link, const struct advertisement *in,
+    enum prune_reason *reason);
+/* Keep what came, for an import or part with these classes. false: no memory. */
+MUST_CHECK bool rib_parts_keep(struct rib *rib, struct rib_import *import,
+    const struct advertisement *route, uint64_t classes);
 /* rib_judge() for each class. If none is accepted, the verdict is that on the first one. */
 enum prune_reason rib_evaluate_route(
     struct rib *rib, uint32_t link, const struct advertisement *in, struct rib_verdict *verdict);
 /* Give the import a part for each further verdict. false: no memory, and it may have some. */
 bool rib_parts_create(
     struct rib *rib, struct rib_import *import, const struct rib_verdict *verdict);
+/* Drop what an import or part keeps, and free it. */
+void rib_part_free(struct rib *rib, struct rib_import *part);
 /* Free the further parts, which are no candidates. */
 void rib_parts_destroy(struct rib *rib, struct rib_import *import);
 /* Store the rules of the verdicts in the import and its parts. */
@@ -420,12 +455,13 @@ rib_first_slot(const struct rib_export *exported)
 {
     return CONTAINER_OF(exported->slots.next, struct rib_slot, in_export);
 }
-/* Whether calls of its export can reach the slot's service, which the first one may hide. */
-bool rib_slot_is_reachable(const struct rib_slot *slot);
-/* Build the export's advertisement, with its classes. false: no memory in `arena`. */
-bool rib_list_classes(
-    const struct rib_export *exported, struct arena *arena, struct advertisement *out);
-/* Whether the link gets the function `out` by a better route than that of this service. */
+/* Whether the export lists the slot's class; and whether that has the route's own path too. */
+bool rib_slot_is_listed(const struct rib_slot *slot);
+bool rib_slot_has_first_way(const struct rib_slot *slot);
+/* Build the export's advertisement, with its classes, and set omits_classes. false: no memory in `arena`. */
+bool rib_list_classes(const struct rib *rib, struct rib_export *exported, struct arena *arena,
+    struct advertisement *out);
+/* Whether the link gets the function `out` by a better route to the same origin. */
 bool rib_is_outranked(struct rib *rib, const struct rib_service *service, uint32_t link,
     const struct advertisement *out);
 
@@ -434,6 +470,8 @@ bool rib_is_outranked(struct rib *rib, const struct rib_service *service, uint32
 void rib_note_event(struct rib *rib, const struct rib_event *event);
 /* A function was lost for lack of memory: count it, and warn at most once a second. `link` may be RIB_LINKS_MAX: all links. */
 void rib_note_dropped(struct rib *rib, uint32_t link, struct span function);
+/* The export has come to have more classes than its route can list. */
+void rib_note_omitted_classes(const struct rib *rib, const struct rib_export *exported);
 /* Note the end of the import's name, if the verdict accepts it under another one. */
 void rib_note_renamed(
     struct rib *rib, const struct rib_import *import, const struct policy_verdict *verdict);
@@ -609,8 +647,8 @@ void rib_free_imports(struct rib *rib);
 struct rib_service *rib_service_ensure(struct rib *rib, const struct advertisement *facts);
 /* A service in transit is new, or the order of its offer's services has changed. */
 void rib_service_review(struct rib *rib, struct rib_service *service);
-/* Let a service in transit lead its exports, where another class of its route does. */
-void rib_service_lead(struct rib *rib, const struct rib_service *service);
+/* The order of the offer's services has changed: let the best one lead each export. */
+void rib_follow_order(struct rib *rib, const struct rib_offer *offer);
 /* One more, or one less, provides it. NULL: no memory. */
 struct rib_service *rib_service_hold(struct rib *rib, const struct advertisement *facts);
 void rib_service_release(struct rib *rib, struct rib_service *service);
@@ -618,6 +656,11 @@ void rib_free_exports(struct rib *rib);
 
 /* rib_overlap.c: whether nodes of the cluster itself leave room for this candidate under its name. */
 bool rib_may_offer(const struct rib *rib, const struct rib_import *import);
+/* Whether other links may get it. A local function prevents that only by another id. */
+bool rib_may_pass(const struct rib *rib, const struct rib_import *import);
+
+/* rib_shared_id.c: the import's parts are candidates with new verdicts. This may move candidates of their names to other offers. */
+void rib_review_ids(struct rib *rib, const struct rib_import *import);
 
 /* rib_route.c: as rib_route(), but without its caches, so also while the offer is changing. NULL: all are excluded. */
 const struct rib_import *rib_route_uncached(
@@ -631,8 +674,8 @@ uint32_t rib_transit_preview(struct rib *rib, const struct rib_import *import);
 /* The import as export policy sees it. `scratch` is reset. NULL in .path.items: no memory. */
 struct advertisement rib_transit_attributes(
     const struct rib *rib, const struct rib_import *import, struct arena *scratch);
-/* Whether the call is free to take the path of `import` in place of that of `announced`. */
-bool rib_transit_may_divert(const struct rib_import *import, const struct rib_import *announced,
-    const struct link_call *call);
+/* Whether the call is free to take the path of `import` in place of the announced one, which leads to `origin`. */
+bool rib_transit_may_divert(
+    const struct rib_import *import, struct span origin, const struct link_call *call);
 
 #endif

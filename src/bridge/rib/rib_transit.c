@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * rib_transit.c - from one link to the others: each class of the best route of an offer
+ * rib_transit.c - from one link to the others: each class of the best route to each origin of an offer
  * becomes a service as well. If export rules can reject that route, the next-best ones follow it.
  *
  * A service carries the path it came by and our own federation behind it, and one hop less, so that no loop closes whatever
@@ -11,11 +11,12 @@
 #include "bridge/rib/rib_choice.h"
 #include "bridge/rib/rib_state.h"
 #include "core/wire/function_share.h"
+#include "policy/steering.h"
 
 void
 rib_transit_follow(struct rib *rib, struct rib_offer *offer)
 {
-    bool wants = rib->passes_through && offer->chosen != NULL;
+    bool wants = rib->passes_through && !list_empty(&offer->candidates);
     list_remove(&offer->transit_change);
     if (wants || !list_empty(&offer->transit)) {
         list_push(&rib->transit_changes, &offer->transit_change);
@@ -52,6 +53,8 @@ rib_transit_attributes(
     const struct advertisement *in = kept_attributes(&import->in);
     facts.path = text_list_append(scratch, &in->path, rib->config.federation);
     const struct function_identity far = identity_view(import->in.identity);
+    const struct span offered = rib_offer_identity(import->offer).function_id;
+    facts.shared_id = span_equal(offered, facts.identity.function_id) ? SPAN_NONE : offered;
     facts.spec = function_share_rename(facts.spec, &far, &facts.identity, scratch);
     facts.origin = in->origin;
     facts.hops_left = in->hops_left - 1;
@@ -184,25 +187,27 @@ is_same_route(const struct rib_import *a, const struct rib_import *b)
            text_list_equal(&kept_attributes(&a->in)->path, &kept_attributes(&b->in)->path);
 }
 
-/* The imports that become services, the best first. Returns their number. */
+/* The imports that may become services, the best first. Returns their number. */
 static uint32_t
 rank_imports(const struct rib *rib, const struct rib_offer *offer,
     const struct rib_import *imports[RIB_CHOICE_MAX])
 {
-    imports[0] = rib->passes_through ? import_to_pass_on(rib, offer) : NULL;
-    if (imports[0] == NULL || !may_pass_on(rib, imports[0])) {
+    const struct rib_import *first = rib->passes_through ? import_to_pass_on(rib, offer) : NULL;
+    if (!rib->passes_through || (first != NULL && !may_pass_on(rib, first))) {
         return 0;
     }
-    uint32_t count = 1;
+    /* There is none if local functions hide all imports from the cluster. */
+    const uint32_t fixed = first != NULL;
+    uint32_t count = fixed;
+    imports[0] = first;
     uint32_t seen = 0;
     LIST_EACH (const struct rib_import, import, &offer->candidates, in_offer) {
         if (++seen == RIB_CHOICE_MAX) {
             break;
         }
-        if (import != imports[0] && (rib->selects_transit || is_same_route(import, imports[0])) &&
-            rib_may_offer(rib, import) && may_pass_on(rib, import)) {
+        if (import != first && rib_may_pass(rib, import) && may_pass_on(rib, import)) {
             uint32_t at = count++;
-            for (; at > 1 && is_better(rib, import, imports[at - 1]); at--) {
+            for (; at > fixed && is_better(rib, import, imports[at - 1]); at--) {
                 imports[at] = imports[at - 1];
             }
             imports[at] = import;
@@ -211,14 +216,40 @@ rank_imports(const struct rib *rib, const struct rib_offer *offer,
     return count;
 }
 
+/* The class with this bridge's keys. Without any, the parts of a route still need their rules told apart, since each has a weight. */
+static struct advertisement
+disclose_keys(struct rib *rib, const struct rib_import *import, const struct advertisement *one)
+{
+    const struct steering_keys keys = { kept_attributes(&import->out)->preference, import->weight,
+        (uint16_t)import->rule, import->has_weight };
+    const struct rib_import *first = rib_find_import(rib, import->session, import->announced_id);
+    bool has_other_rule = false;
+    for (const struct rib_import *part = first; part != NULL; part = part->next_part) {
+        has_other_rule |= part->rule != import->rule;
+    }
+    struct advertisement disclosed = *one;
+    if (keys.has_weight || keys.preference != ADVERTISEMENT_PREFERENCE_DEFAULT || has_other_rule) {
+        disclosed.steering =
+            steering_add(one->steering, one->path.count - 1, keys, &rib->transit_scratch);
+    }
+    return disclosed;
+}
+
+/* Where the services of one import stand among those of its offer; see struct rib_service. */
+struct standing {
+    uint8_t route;
+    bool is_further;
+    uint16_t next_order;
+};
+
 /*
  * Append the services of the import's classes to its offer. One that has a provider is there
  * already, by a better import.
  * true: one of them is new, or has another rank.
  */
 static bool
-add_services(
-    struct rib *rib, const struct rib_import *import, uint8_t route, const struct list *former)
+add_services(struct rib *rib, const struct rib_import *import, struct standing *standing,
+    const struct list *former)
 {
     const struct advertisement facts = rib_transit_attributes(rib, import, &rib->transit_scratch);
     struct provider_classes classes;
@@ -229,25 +260,38 @@ add_services(
     }
     provider_classes_begin(&classes, &facts);
     for (bool more = true; more; more = provider_classes_next(&classes)) {
-        struct rib_service *service = rib_service_ensure(rib, &classes.one);
+        const struct advertisement one = disclose_keys(rib, import, &classes.one);
+        struct rib_service *service = rib_service_ensure(rib, &one);
         if (service != NULL && service->providers == 0) {
-            has_changed |= former->next != &service->in_offer || service->route != route;
+            has_changed |= former->next != &service->in_offer || service->route != standing->route;
             service->providers = 1;
             service->import = import;
             service->offer = import->offer;
-            service->route = route;
+            service->route = standing->route;
+            service->is_further = standing->is_further;
+            service->order = standing->next_order++;
             list_move(&import->offer->transit, &service->in_offer);
         }
     }
     return has_changed;
 }
 
-static void
-set_providers(struct list *services, uint32_t count)
+static bool
+has_same_origin(const struct rib_import *a, const struct rib_import *b)
 {
-    LIST_EACH (struct rib_service, service, services, in_offer) {
-        service->providers = count;
+    return span_equal(kept_attributes(&a->in)->origin, kept_attributes(&b->in)->origin);
+}
+
+/* The first of the imports that is like the one at `index`. */
+static uint8_t
+find_first(const struct rib_import *const *imports, uint32_t index,
+    bool (*is_like)(const struct rib_import *a, const struct rib_import *b))
+{
+    uint8_t first = 0;
+    while (first < index && !is_like(imports[first], imports[index])) {
+        first++;
     }
+    return first;
 }
 
 static void
@@ -259,15 +303,22 @@ pass_on(struct rib *rib, struct rib_offer *offer)
     struct list former;
     list_init(&former);
     list_move_all(&former, &offer->transit);
-    set_providers(&former, 0);
-    for (uint32_t i = 0; i < count; i++) {
-        uint8_t route = 0;
-        while (route < i && !is_same_route(imports[route], imports[i])) {
-            route++;
-        }
-        has_changed |= add_services(rib, imports[i], route, &former);
+    LIST_EACH (struct rib_service, service, &former, in_offer) {
+        service->providers = 0;
     }
-    set_providers(&former, 1);
+    struct standing standing = { .next_order = 0 };
+    for (uint32_t i = 0; i < count; i++) {
+        const uint8_t origin = find_first(imports, i, has_same_origin);
+        standing.route = find_first(imports, i, is_same_route) - origin;
+        standing.is_further = origin > 0;
+        if (standing.route == 0 || rib->selects_transit) {
+            has_changed |= add_services(rib, imports[i], &standing, &former);
+        }
+    }
+    LIST_EACH (struct rib_service, service, &former, in_offer) {
+        service->providers = 1;
+        service->order = UINT16_MAX;
+    }
     /* The new ones first: an export that both belong to stays up. */
     LIST_EACH (struct rib_service, service, &offer->transit, in_offer) {
         if (has_changed) {
@@ -275,9 +326,9 @@ pass_on(struct rib *rib, struct rib_offer *offer)
         }
     }
     release_all(rib, &former);
-    /* Only the first class has the spec, and partners before 0.8.0 see no other. */
+    /* The first class has the spec, and gives the route its path. */
     if (has_changed && offer->transit.next != offer->transit.prev) {
-        rib_service_lead(rib, CONTAINER_OF(offer->transit.next, struct rib_service, in_offer));
+        rib_follow_order(rib, offer);
     }
 }
 
@@ -297,17 +348,36 @@ is_repeated(const struct rib_import *import, const struct rib_import *best)
     return false;
 }
 
+static bool
+has_service(const struct rib_import *import)
+{
+    LIST_EACH (const struct rib_service, service, &import->offer->transit, in_offer) {
+        if (service->import == import) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The import that stands for its offer in a preview. */
+static const struct rib_import *
+find_leader(const struct rib *rib, const struct rib_offer *offer)
+{
+    const struct rib_import *best = import_to_pass_on(rib, offer);
+    return best != NULL ? best : LIST_FIRST(struct rib_import, &offer->candidates, in_offer);
+}
+
 static uint32_t
 preview_routes(struct rib *rib, const struct rib_offer *offer, uint32_t link, bool of_best,
     struct rib_claims *claims)
 {
-    const struct rib_import *best = import_to_pass_on(rib, offer);
+    const struct rib_import *best = find_leader(rib, offer);
     uint32_t cost = 0;
     uint32_t seen = 0;
     LIST_EACH (const struct rib_import, import, &offer->candidates, in_offer) {
-        if ((++seen >= RIB_CHOICE_MAX && import != best) || !rib_may_offer(rib, import) ||
+        if ((++seen >= RIB_CHOICE_MAX && import != best) || !rib_may_pass(rib, import) ||
             !may_pass_on(rib, import) || is_repeated(import, best) ||
-            is_same_route(import, best) != of_best) {
+            (is_same_route(import, best) || has_service(import)) != of_best) {
             continue;
         }
         const struct advertisement facts =
@@ -335,7 +405,8 @@ rib_transit_preview(struct rib *rib, const struct rib_import *import)
 {
     uint32_t cost = 0;
     for (; import != NULL && import->state == RIB_IMPORT_CANDIDATE; import = import->next_part) {
-        for (uint32_t i = 0; import == import->offer->chosen && i < rib->config.link_count; i++) {
+        const bool leads = import == find_leader(rib, import->offer);
+        for (uint32_t i = 0; leads && i < rib->config.link_count; i++) {
             cost += rib_candidate_needs_routes(rib, i) ? preview_offer(rib, import->offer, i) : 0;
         }
     }
@@ -364,19 +435,16 @@ rib_pass_on(struct rib *rib)
  * the import with that one.
  */
 bool
-rib_transit_may_divert(const struct rib_import *import, const struct rib_import *announced,
-    const struct link_call *call)
+rib_transit_may_divert(
+    const struct rib_import *import, struct span origin, const struct link_call *call)
 {
-    const struct advertisement *a = kept_attributes(&import->out);
-    const struct advertisement *b = kept_attributes(&announced->out);
     const struct advertisement *in = kept_attributes(&import->in);
     for (uint32_t i = 0; i < call->path.count; i++) {
         if (text_list_has(&in->path, call->path.items[i])) {
             return false;
         }
     }
-    enum route_freedom needed =
-        span_equal(a->origin, b->origin) ? ROUTE_ANY_PATH : ROUTE_ANY_ORIGIN;
+    enum route_freedom needed = span_equal(in->origin, origin) ? ROUTE_ANY_PATH : ROUTE_ANY_ORIGIN;
     return (call->via.count > 0 || call->freedom >= needed) && in->hops_left > call->path.count;
 }
 
@@ -387,7 +455,7 @@ is_equivalent(const struct rib_import *import, const struct rib_import *announce
 {
     const struct advertisement *a = kept_attributes(&import->out);
     const struct advertisement *b = kept_attributes(&announced->out);
-    return rib_transit_may_divert(import, announced, call) && text_list_same(&a->tags, &b->tags) &&
+    return rib_transit_may_divert(import, b->origin, call) && text_list_same(&a->tags, &b->tags) &&
            span_equal(a->scope, b->scope) && span_equal(a->spec_digest, b->spec_digest);
 }
 
@@ -396,7 +464,8 @@ rib_export_accepts(struct rib *rib, const struct rib_export *exported,
     const struct rib_import *import, const struct link_call *call)
 {
     const struct rib_import *announced = rib_export_import(exported);
-    if (kept_attributes(&import->out) == kept_attributes(&announced->out)) {
+    if (import->out.identity == announced->out.identity &&
+        import->out.attributes == announced->out.attributes) {
         return true;
     }
     if (!text_list_equal(

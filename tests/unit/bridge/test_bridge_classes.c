@@ -4,75 +4,13 @@
 #include "bridge/cache/purges.h"
 #include "bridge/calls/calls_view.h"
 #include "bridge/rib/rib_classes.h"
-#include "config/policy/policy_yaml.h"
 #include "tests/support/check_failed.h"
-#include "tests/support/class_world.h"
+#include "tests/support/class_rules.h"
 #include "tests/support/test.h"
 
-#define ACCEPT(id_, keys_) "{id: " id_ ", " keys_ ", action: accept}, "
-#define REJECT(match_)     "{id: unwanted, match: {" match_ "}, action: reject}, "
-#define STAGING            "tags: {any: staging}"
-#define IS_STAGING         "match: {" STAGING "}"
-#define CACHE              "cache: {for: 1h}"
-#define STALE              "cache: {for: 1s, stale: 1h}"
-#define TIMEOUT            "limits: {timeout: 9s}"
-#define TRANSIT            "transit: true"
-
-static const struct provider plain = { .facts.name = "f" };
-static const struct provider staging = { .facts = { .name = "f", .tags = LIST(T("staging")) } };
 static const struct provider changed = { .facts.name = "f", .digest = DIGEST("1") };
-static const struct provider newer = { .facts = { .name = "f", .version = "1.0.1" } };
-
-static const enum border borders_of_eu[] = { EU_EXPORT, HUB_IMPORT, HUB_EXPORT, SHOP_IMPORT };
-
-static bool has_cache;
-static uint32_t served[SERVER_COUNT + 1];
-
-static void
-set_up(void)
-{
-    rig_open(&rig);
-    has_cache = false;
-}
-
-static void
-tear_down(void)
-{
-    ck_assert(rig_close(&rig));
-}
 
 TEST_FIXTURE(set_up, tear_down)
-
-/* These rules, and then one that accepts the rest. */
-static void
-set_rules(enum border border, const char *rules)
-{
-    static const struct yaml_environment no_variables = { .lookup = NULL };
-    char text[1024];
-    snprintf(text, sizeof(text),
-        "policy: p\nlinks: far\n%s: {rules: [%s{id: rest, %s%saction: accept}]}\n",
-        border == HUB_IMPORT || border == SHOP_IMPORT ? "import" : "export", rules,
-        border == HUB_EXPORT ? TRANSIT ", " : "", has_cache ? CACHE ", " : "");
-    struct yaml_errors errors;
-    yaml_errors_init(&errors);
-    struct policy_yaml *loaded =
-        policy_yaml_load_text("p", span_from_text(text), &no_variables, &rig.wire.mem, &errors);
-    ck_assert_msg(loaded != NULL, "%s", text);
-    world_set_policy(border, loaded->policy);
-    policy_yaml_free(loaded);
-    yaml_errors_destroy(&errors);
-}
-
-/* The shop reaches eu through the hub, and ap over `from_ap`. */
-static void
-open_world(enum border from_ap, bool has_sibling)
-{
-    world_open(has_sibling);
-    set_rules(from_ap, "");
-    for (size_t i = 0; i < COUNT_OF(borders_of_eu); i++) {
-        set_rules(borders_of_eu[i], "");
-    }
-}
 
 /* eu has staging on its older server 0, and production on server 1. */
 static void
@@ -83,30 +21,6 @@ open_with_staging(enum border border, const char *rules)
     world_provide(0, staging, true);
     world_provide(1, plain, true);
     world_pass(2500);
-}
-
-/* Fill `served`. */
-static void
-call_often(uint32_t count)
-{
-    memset(served, 0, sizeof(served));
-    for (uint32_t i = 0; i < count; i++) {
-        served[world_call("f")]++;
-    }
-}
-
-static uint64_t
-count_prunes(void)
-{
-    uint64_t count = 0;
-    for (uint32_t site = 0; site < world.site_count; site++) {
-        for (const struct rib_event *event =
-                 rib_newest_event(bridge_at(site)->rib, RIB_EVENT_REMOVED);
-             event != NULL; event = rib_older_event(event)) {
-            count += event->reason != PRUNE_SUPERSEDED;
-        }
-    }
-    return count;
 }
 
 static const struct rib_import *
@@ -521,7 +435,7 @@ TEST(a_hub_announces_the_oldest_class_first_also_after_a_reload)
     ck_assert_uint_eq(rib_import_in(import_of_shop(0)).tags.count, 1);
 }
 
-TEST(a_hub_names_a_hidden_class_although_its_origin_leads_the_merged_export)
+TEST(a_hubs_preference_holds_among_the_offers_of_a_merged_export)
 {
     struct provider on_gpu = staging;
     on_gpu.facts.resources = (struct text_list)LIST(T("gpu"));
@@ -532,14 +446,8 @@ TEST(a_hub_names_a_hidden_class_although_its_origin_leads_the_merged_export)
     world_provide(0, plain, true);
     world_provide(1, on_gpu, true);
     world_provide(AT_AP, plain, true);
-    const struct rib *rib = bridge_at(HUB)->rib;
-    struct arena scratch;
-    arena_init(&scratch, &rig.wire.mem);
-    ck_assert_uint_eq(world_call("f"), 1);
-    ck_assert_int_eq(
-        rib_find_hiding(rib, rib_route_over(rib, SPAN("f"), session_id(1, 0)), 0, &scratch),
-        RIB_HIDDEN_BY_ORIGIN);
-    arena_destroy(&scratch);
+    call_often(10);
+    ck_assert_uint_eq(served[AT_AP], 10);
 }
 
 TEST(a_purge_crosses_a_hub_for_a_next_best_import)
@@ -657,7 +565,6 @@ TEST(the_share_of_an_import_with_a_conflicting_id_names_that_cause)
 {
     struct bridge_call_share share;
     open_world(AP_TO_SHOP, false);
-    set_rules(SHOP_IMPORT, FOR("ap", "preference: 200"));
     world_provide(0, plain, true);
     world_provide(AT_AP, (struct provider){ .facts = { .name = "f", .id = "other" } }, true);
     uint64_t cursor = 0;

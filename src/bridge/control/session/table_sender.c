@@ -108,7 +108,9 @@ flush_announcements(struct bridge *bridge, struct session *session, struct annou
             batch->routes[count].advertisement.unreachable |= bridge->health.is_unreachable;
         }
         purges_note_announcement(bridge, session, &batch->routes[count]);
-        size += advertisement_size(&batch->routes[count].advertisement);
+        /* The classes may be listed twice. */
+        size += advertisement_size(&batch->routes[count].advertisement) +
+                batch->routes[count].advertisement.other_classes.size;
         rib_export_take(bridge->rib, session->id, exported);
         count++;
     }

@@ -108,6 +108,11 @@ static const struct {
     { "one", T(CLASS_T), LINK_OK },
     { "cut short", T(CLASS_T "\0"), LINK_BAD_FIELD },
     { "no scope", T("\0\0\0\0\0"), LINK_BAD_FIELD },
+    { "the keys of a hub that is not on the path", T("\0\0\0\12\1\1\0\31\0\0\0\0\0\144\0" CLASS_T),
+        LINK_BAD_FIELD },
+    { "a trail without keys", T("\0\0\0\1\0\0" CLASS_T), LINK_OK },
+    { "a trail that is cut short", T("\0\0\0\2\1\1\0" CLASS_T), LINK_BAD_FIELD },
+    { "a way without its numbers", T("\0\0\0\0\1\0\2sa" CLASS_T), LINK_BAD_FIELD },
     { "a control character", T("\0\4zone\0\0\1\0\1\n"), LINK_BAD_FIELD },
     { "65 tags", T("\0\4zone\0\0\101\0\0" FOUR(FOUR(FOUR("\0\0")))), LINK_BAD_FIELD },
     { "65 classes", T(FOUR(FOUR(FOUR(CLASS_T)))), LINK_BAD_FIELD },
@@ -189,15 +194,18 @@ TEST_LOOP(an_export_rule_that_tests_classes_passes_on_no_route_without_them, 0, 
     }
 }
 
-TEST_LOOP(the_partner_of_the_best_route_gets_another_only_if_its_rules_reject_the_best, 0, 2)
+TEST_LOOP(the_partner_of_an_origins_best_route_gets_another_only_if_its_rules_reject_the_best, 0, 2)
 {
     const struct span rejected = _i == 0 ? SPAN("af") : SPAN("eu");
-    const struct policy_rule_source exports[] = { { .id = T("no"), .origins = { &rejected, 1 } },
-        rules[2] };
+    const struct policy_rule_source exports[] = {
+        { .id = T("no"), .path_includes = { &rejected, 1 } }, rules[2]
+    };
     rib_rig_replace(&rig, 0, rib_rig_policy(&rig.mem, exports, 2, &rules[2], 1));
     for (uint32_t link = 0; link < 2; link++) {
-        struct link_route route =
-            rib_rig_route(&rig, link, (struct rib_route){ .route_id = 1, .name = "f" });
+        const struct span path[] = { T("sa"), rig.federations[link] };
+        struct link_route route = rib_rig_route(&rig, link,
+            (struct rib_route){
+                .route_id = 1, .name = "f", .origin = T("sa"), .path = { path, 2 } });
         route.advertisement.cost = link;
         ck_assert_ptr_nonnull(rib_learn(rig.rib, session_id(link, 0), &route));
     }

@@ -151,7 +151,8 @@ TEST(what_is_stale_is_not_told_anew)
 {
     open_three_links(all_through);
     come(EU, (struct rib_route){ .route_id = 1, .name = "f" });
-    come(AP, (struct rib_route){ .route_id = 1, .name = "f", .origin = T("sa"), .path = sa_ap });
+    come(AP, (struct rib_route){
+                 .route_id = 1, .name = "f", .origin = T("eu"), .path = LIST(T("eu"), T("ap")) });
     ck_assert_uint_eq(told(), 1);
     ck_assert_uint_eq(way("f"), 2);
     rib_mark_down(rig.rib, EU);
