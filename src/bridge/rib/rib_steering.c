@@ -239,9 +239,12 @@ divide(struct options *options, uint64_t set, uint32_t depth)
     }
     if (!has_hub) {
         const uint64_t nearest = find_nearest(options, set);
+        double count = 0;
         EACH_OPTION (options, nearest, option) {
-            option->share = 1.0 / __builtin_popcountll(nearest);
+            option->share = 1;
+            count++;
         }
+        scale(options, nearest, 1 / count);
         return;
     }
     const uint64_t visible = keep_visible(options, set, depth);
