@@ -352,8 +352,8 @@ cancel_or_recall(void)
     };
     partner_send(liar, &PICK(frames));
     const uint64_t route_ids[] = { call_id % 4, call_id };
-    partner_send(
-        liar, &(struct link_frame){ .type = LINK_FRAME_PURGE, .purge = { route_ids, 2, false } });
+    partner_send(liar,
+        &(struct link_frame){ .type = LINK_FRAME_PURGE, .purge = { route_ids, 2, 0, false } });
 }
 
 static void

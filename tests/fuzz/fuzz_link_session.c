@@ -580,7 +580,7 @@ draw_frame(struct world *world)
         frame.cancel = next_byte(world) % 4;
         break;
     case LINK_FRAME_PURGE:
-        frame.purge = (struct link_purge){ &purged_route_id, 1, false };
+        frame.purge = (struct link_purge){ &purged_route_id, 1, 0, false };
         break;
     case LINK_FRAME_INTEREST:
     case LINK_FRAME_PUBLISH:

@@ -220,7 +220,7 @@ static const struct golden {
     { "services", "SERVICES without changes", { .type = LINK_FRAME_SERVICES, .services = TEXT("{}") } },
     { "recall", "RECALL 77", { .type = LINK_FRAME_RECALL, .recall = 77 } },
     { "purge", "PURGE of the routes 1 and 2",
-        { .type = LINK_FRAME_PURGE, .purge = { (const uint64_t[]){ 1, 2 }, 2, false } } },
+        { .type = LINK_FRAME_PURGE, .purge = { (const uint64_t[]){ 1, 2 }, 2, 0, false } } },
     { "ways", "WAYS: ap with 4 hops left, not for zz", { .type = LINK_FRAME_WAYS, .ways = TEXT("\4\1\1\0\2ap\0\2zz") } },
     { "sample", "SAMPLE of a from ap over eu, with the birth 1, 2",
         { .type = LINK_FRAME_SAMPLE, .sample = { TEXT("a"), { .items = path_two, .count = 2 }, { 1, 2 } } } },
