@@ -638,7 +638,7 @@ class ThroughHub(HostsCase):
 
 
 class TwoRoutesCase(HostsCase):
-    """The hub hb spreads the calls of us over aa and zz, and announces the route of aa. us has no link to zz."""
+    """The hub hb spreads the calls of us over aa and zz. us has no link to either."""
 
     def setUp(self):
         super().setUp()
@@ -661,23 +661,12 @@ class TwoRoutesCase(HostsCase):
         return len(self.world.executed(self.zz.node)) - before
 
     def await_spread(self):
-        def announces_aa():
-            return self.us.get_json("/v1/paths")["paths"] == [["aa", "hb"]]
-
-        # The first measured round trip of a link can change the announced route.
+        # The hub spreads calls once it has measured the round trips of both links.
         def are_in_one_band():
             links = [link for link in self.hub.get_json("/v1/links")["links"] if link["name"] in ("aa", "zz")]
             return [link["health"]["rtt_band"] for link in links] == [">=200ms"] * 2
         await_that("aa and zz are in one band", are_in_one_band)
         await_that("a call of us runs at zz", lambda: self.count_calls_at_zz(2))
-        # Among equal routes a hub announces the one that it has exported first, and a reload or a start takes them in any order.
-        if not announces_aa():
-            self.hub.ctl("link disable zz")
-            await_that("only aa is left", announces_aa)
-            self.hub.ctl("link enable zz")
-            await_that("aa and zz are in one band again", are_in_one_band)
-            await_that("a call of us runs at zz again", lambda: self.count_calls_at_zz(2))
-        await_that("the hub announces aa", announces_aa)
 
     def assert_zz_is_avoided(self):
         await_that("a call succeeds", lambda: "3\n" == self.us.shell("mpregctl call far.math.add 1 2 || true"))
@@ -690,9 +679,10 @@ class TwoRoutesCase(HostsCase):
 class TwoRoutes(TwoRoutesCase):
     def test_a_hub_avoids_a_federation_that_its_caller_has_blocked(self):
         self.await_spread()
+        await_that("the hub announces both origins", lambda: sorted(self.us.get_json("/v1/paths")["paths"]) == [["aa", "hb"], ["zz", "hb"]])
         self.assertIn("which a hub does not announce, add --force", self.us.ctl("link disable typo --all", 1))
         self.assertIn("--force needs --all", self.us.ctl("link disable zz --force", 64))
-        self.assertEqual(self.us.json("link disable zz --all --force")["open_in_transit"], [])
+        self.assertEqual(self.us.json("link disable zz --all")["open_in_transit"], [])
         self.assertEqual(self.us.get_json("/v1/status")["block_gaps"], [])
         self.assert_zz_is_avoided()
         self.assertIn("federation zz is not blocked", self.us.ctl("link enable zz --all"))

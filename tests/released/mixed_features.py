@@ -112,8 +112,21 @@ class CallsInTransitTest(test_blocks.TwoRoutesCase):
         self.hub.start()
         await_that("a call passes the released hub", lambda: self.us.shell("mpregctl call far.math.add 1 2 || true") == "3\n")
         self.await_spread()
+        self.make_hub_announce_aa()
         self.assertEqual(self.us.json("link disable zz --all --force")["open_in_transit"], [])
         self.assert_zz_is_avoided()
+
+    def make_hub_announce_aa(self):
+        def announces_aa():
+            return self.us.get_json("/v1/paths")["paths"] == [["aa", "hb"]]
+
+        # Among equal routes the released hub announces only the one that it has exported first.
+        if not announces_aa():
+            self.hub.ctl("link disable zz")
+            await_that("only aa is left", announces_aa)
+            self.hub.ctl("link enable zz")
+            self.await_spread()
+        await_that("the hub announces aa", announces_aa)
 
 
 class SiblingsTest(unittest.TestCase):
