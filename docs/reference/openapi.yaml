@@ -2387,6 +2387,7 @@ components:
       type: object
       required: [range, step_seconds, from, slots, cluster]
       properties:
+        more: {type: boolean, description: "of a bridge: whether links follow beyond `limit`"}
         range: {type: string, enum: [hour, day, month], description: the period}
         step_seconds: {type: number, description: the length of a slot}
         from: {type: string, format: date-time, description: when the first slot began}
@@ -3216,6 +3217,7 @@ components:
       type: object
       required: [functions, skipped]
       properties:
+        more: {type: boolean, description: "without `after`: whether `limit` has left functions out"}
         functions: {type: array, items: {$ref: "#/components/schemas/Function"}, description: those that match}
         skipped: {type: array, items: {$ref: "#/components/schemas/Skipped"}, description: functions that cannot be read}
         total: {type: integer, description: "without `after`: all that match, also beyond `limit`"}
@@ -3410,6 +3412,7 @@ components:
       type: object
       required: [links, skipped]
       properties:
+        more: {type: boolean, description: "whether a link lists 128 topics in a direction, so that earlier ones may be gone"}
         links:
           description: each such session
           type: array
@@ -3449,6 +3452,7 @@ components:
       type: object
       required: [services, skipped]
       properties:
+        more: {type: boolean, description: "whether `limit` has left records out"}
         services:
           description: each record, for each session and direction
           type: array
@@ -3475,6 +3479,7 @@ components:
       type: object
       required: [functions]
       properties:
+        more: {type: boolean, description: "whether further functions had calls"}
         functions:
           description: up to 64, the busiest first
           type: array
@@ -3492,6 +3497,7 @@ components:
       type: object
       required: [federation, paths]
       properties:
+        more: {type: boolean, description: "whether paths may be left out"}
         federation: {type: string, description: our federation}
         paths: {type: array, items: {type: array, items: {type: string}}, description: "the federations of each path, the origin first"}
 
@@ -3500,6 +3506,7 @@ components:
       type: object
       required: [traces]
       properties:
+        more: {type: boolean, description: "without `id`: whether earlier traces were dropped"}
         traces:
           description: the newest first
           type: array
@@ -3537,6 +3544,8 @@ components:
       type: object
       required: [last, events]
       properties:
+        more: {type: boolean, description: "whether `limit` has left earlier events out; with `after`, also whether some may have been dropped"}
+        gaps: {type: array, items: {$ref: "#/components/schemas/MissingTime"}, description: "the times of which events were dropped or not recorded"}
         last: {type: integer, description: the number of the latest event}
         events:
           description: the newest that match, the oldest of them first
@@ -3578,6 +3587,8 @@ components:
       type: object
       required: [since, until, links]
       properties:
+        more: {type: boolean, description: "whether outages or functions count that are not listed"}
+        gaps: {type: array, items: {$ref: "#/components/schemas/MissingTime"}, description: "the times in which a figure lacks records"}
         since: {type: string, format: date-time, description: the start of the period}
         until: {type: string, format: date-time, description: "its end, which is not later than now"}
         links: {type: array, items: {$ref: "#/components/schemas/LinkStability"}, description: "the links, with removed ones that existed in the period"}
@@ -3740,6 +3751,7 @@ components:
       type: object
       required: [alerts, webhook]
       properties:
+        more: {type: boolean, description: "whether it has 200 resolved alerts, so that earlier ones may be gone"}
         alerts:
           description: active alerts, the oldest first, then the last 200 resolved ones
           type: array
@@ -4322,6 +4334,8 @@ components:
       type: object
       required: [records]
       properties:
+        more: {type: boolean, description: "whether `limit` has left earlier records out"}
+        gaps: {type: array, items: {$ref: "#/components/schemas/MissingTime"}, description: "the time whose records were deleted for space"}
         records:
           description: the newest that match, the oldest of them first
           type: array
@@ -4443,6 +4457,14 @@ components:
         max_hour_calls: {type: integer, description: the calls of the busiest hour}
         max_hour_seconds: {type: number, description: the summed duration of the busiest hour}
 
+    MissingTime:
+      description: "A time of which an answer [lacks records](admin-api.md#incomplete-answers)."
+      type: object
+      required: [from, until]
+      properties:
+        from: {type: string, format: date-time, description: the start}
+        until: {type: string, format: date-time, description: the end}
+
     Usage:
       description: "The [usage](usage.md#usage) of a period."
       type: object
@@ -4451,15 +4473,7 @@ components:
         from: {type: string, format: date-time, description: its start}
         until: {type: string, format: date-time, description: its end}
         more: {type: boolean, description: whether `limit` has left functions out}
-        gaps:
-          description: periods without a record
-          type: array
-          items:
-            type: object
-            required: [from, until]
-            properties:
-              from: {type: string, format: date-time, description: the start}
-              until: {type: string, format: date-time, description: the end}
+        gaps: {type: array, items: {$ref: "#/components/schemas/MissingTime"}, description: "periods without a record"}
         links: {type: array, items: {$ref: "#/components/schemas/StoredUsageRow"}, description: each link and direction}
         functions:
           description: the most called first

@@ -20,6 +20,7 @@ struct fifo_item {
 };
 
 struct fifo_lane {
+    bool has_dropped;
     struct fifo_block *first;
     struct fifo_block *last;
     size_t count;
@@ -138,12 +139,24 @@ fifo_pop(struct fifo *fifo, uint32_t owner)
     if (block->begin == block->end) {
         give_first_block(fifo, lane);
     }
+    lane->has_dropped = true;
     lane->count--;
     fifo->owner_count -= lane->count == 0;
     fifo->count--;
     if (fifo->count == 0) {
         fifo_destroy(fifo);
     }
+}
+
+const void *
+fifo_first_after_drop(const struct fifo *fifo, uint32_t owner)
+{
+    const struct fifo_lane *lane = owner < fifo->lane_count ? &fifo->lanes[owner] : NULL;
+    if (lane == NULL || !lane->has_dropped || lane->count == 0) {
+        return NULL;
+    }
+    const struct fifo_item *item = (const void *)&lane->first->data[lane->first->begin];
+    return item->bytes;
 }
 
 void *

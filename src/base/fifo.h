@@ -39,6 +39,9 @@ MUST_CHECK void *fifo_push(struct fifo *fifo, uint32_t owner, size_t size);
 /* Drop one item to make room for `owner`. There must be one. */
 void fifo_pop(struct fifo *fifo, uint32_t owner);
 
+/* The oldest item of an owner of which one was dropped. NULL: none was, or none is left. */
+const void *fifo_first_after_drop(const struct fifo *fifo, uint32_t owner);
+
 /* From the newest to the oldest; NULL: there is none. */
 void *fifo_newest(const struct fifo *fifo);
 void *fifo_older(const void *item);

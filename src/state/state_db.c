@@ -342,6 +342,7 @@ state_db_check(struct state_db *db)
         return fail(db, "it is empty, or not a database of mpreg-bridge");
     }
     if (version > STATE_SCHEMA_VERSION) {
+        db->is_newer = true;
         reason_set(&db->fault,
             "%s has schema version %lld and needs a newer mpreg-bridge; this one knows version %d",
             path_of(db, "").text, (long long)version, STATE_SCHEMA_VERSION);

@@ -18,6 +18,7 @@ struct state_db {
     struct sqlite3 *handle; /* NULL: closed */
     struct sqlite3_stmt *prepared[STATE_STATEMENT_COUNT];
     struct reason fault;
+    bool is_newer; /* a later release has written it */
     bool is_damaged;
     bool needs_checkpoint;
     bool has_uncached_days;    /* perhaps; see state_usage.h */

@@ -39,6 +39,13 @@ static const char trim_events[] =
     "DELETE FROM events WHERE kind = ?1 AND id <="
     " (SELECT id FROM events WHERE kind = ?1 ORDER BY id DESC LIMIT 1 OFFSET ?2)";
 
+static_assert(STATE_EVENTS_MAX == 1000);
+
+/* Old events are deleted with the usage, and `recorded` then begins at a whole hour. */
+static const char get_event_floors[] =
+    "SELECT kind, min(at) FROM events GROUP BY kind HAVING count(*) >= 1000"
+    " UNION ALL SELECT '', ms FROM (SELECT min(since) AS ms FROM recorded) WHERE ms % 3600000 = 0";
+
 static const char add_usage[] =
     "INSERT INTO usage SELECT ?2, id, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11"
     " FROM usage_keys WHERE key = ?1 ON CONFLICT(at, id) DO UPDATE SET calls = calls + ?3,"
@@ -107,10 +114,16 @@ static const char get_open_starts[] =
     " ORDER BY number DESC";
 
 static const char query_audit[] =
-    "WITH newest AS (SELECT * FROM audit WHERE number < ?2"
+    "WITH found AS MATERIALIZED (SELECT * FROM audit WHERE number < ?2"
     " AND iif(json_valid(record), json_extract(record, '$.at') >= ?1, 0)"
-    " ORDER BY number DESC LIMIT ?3)"
-    "SELECT json_object('records', json_group_array(json_set("
+    " ORDER BY number DESC LIMIT ?3 + 1),"
+    " newest AS (SELECT * FROM found ORDER BY number DESC LIMIT ?3),"
+    " oldest AS (SELECT number, iif(json_valid(record), json_extract(record, '$.at'), '') AS at"
+    "  FROM audit ORDER BY number LIMIT 1)"
+    "SELECT json_object('more', json(iif((SELECT count(*) FROM found) > ?3, 'true', 'false')),"
+    " 'gaps', json((SELECT json_group_array(json_object('from', ?1, 'until', at)) FROM oldest"
+    "  WHERE number > 1 AND at > ?1)),"
+    " 'records', json_group_array(json_set("
     " iif(?4 OR json_extract(record, '$.action') != 'reload',"
     " record, json_set(record, '$.difference', json_array(), '$.reason', NULL)), '$.hash', hash)))"
     " FROM (SELECT * FROM newest ORDER BY number)";
@@ -174,7 +187,7 @@ static const char query_usage[] =
     "SELECT rtrim(json_object('from', " TIME_TEXT("?1") ", 'until', " TIME_TEXT("?2") ","
     " 'gaps', json((SELECT json_group_array(json_object('from', " TIME_TEXT("begins") ","
     "  'until', " TIME_TEXT("ends") ")) FROM gaps WHERE begins < ends)),"
-    " 'more', json(iif((SELECT count(*) FROM items) > ?4, 'true', 'false')),"
+    " 'more', json(iif(max((SELECT count(*) FROM items), (SELECT count(*) FROM cache_sums WHERE ?3 IN ('', link))) > ?4, 'true', 'false')),"
     " 'topics', json((SELECT json_group_array(json(item)) FROM (SELECT json_object('link', link, 'member', nullif(member, link),"
     "  'direction', direction, 'rule', rule, 'passed', sum(passed), 'bytes', sum(bytes), 'dropped', sum(dropped)) AS item"
     "  FROM usage_topics WHERE at >= ?1 AND at < ?7 AND ?3 IN ('', link, member) GROUP BY member, direction, rule))),"
@@ -206,6 +219,7 @@ const char *const state_statements[STATE_STATEMENT_COUNT] = {
     [STATE_GET_OPEN_STARTS] = get_open_starts,
     [STATE_PUT_EVENT] = "INSERT INTO events(kind, at, event) VALUES(?, ?, ?)",
     [STATE_TRIM_EVENTS] = trim_events,
+    [STATE_GET_EVENT_FLOORS] = get_event_floors,
     [STATE_GET_EVENTS] = "SELECT kind, at, event FROM events ORDER BY at, id",
     [STATE_PUT_HISTORY] = "REPLACE INTO history VALUES(?, ?, ?, ?)",
     [STATE_DROP_SESSION_SLOTS] =

@@ -23,10 +23,11 @@ enum state_statement {
     STATE_PUT_AUDIT_HEAD,     /* number, hash */
     STATE_GET_AUDIT_HEAD,     /* -> number, hash */
     STATE_GET_OPEN_STARTS, /* -> time of each start in the audit since its last stop or backup, the newest first */
-    STATE_PUT_EVENT,          /* kind, time, JSON */
-    STATE_TRIM_EVENTS,        /* kind, how many stay */
-    STATE_GET_EVENTS,         /* -> kind, time, JSON */
-    STATE_PUT_HISTORY,        /* length of the slot, its start, link, cells */
+    STATE_PUT_EVENT,        /* kind, time, JSON */
+    STATE_TRIM_EVENTS,      /* kind, how many stay */
+    STATE_GET_EVENT_FLOORS, /* -> kind, or "" for all; the time before which events were deleted */
+    STATE_GET_EVENTS,       /* -> kind, time, JSON */
+    STATE_PUT_HISTORY,      /* length of the slot, its start, link, cells */
     STATE_DROP_SESSION_SLOTS, /* length of the slot, its start */
     STATE_TRIM_HISTORY,       /* length of the slots, the start of the oldest one that stays */
     STATE_GET_HISTORY,        /* -> as STATE_PUT_HISTORY */

@@ -28,6 +28,7 @@ class LostFunctionsTest(StateTest):
                  f"UPDATE weekly SET at = at - {7 * DAY_MS}", "INSERT INTO usage SELECT * FROM weekly")
         self.start()
         self.await_whole()
+        self.assertEqual(self.findings(), {})
         self.apply(BLOCK.replace("function: math.add", "function: 'math.*'"))
         await_that("the job's function is missed", lambda: "our export policy" in str(self.findings()))
         self.assertEqual(list(self.findings()), ["math.add"])
@@ -35,6 +36,23 @@ class LostFunctionsTest(StateTest):
         self.bridge.stop()
         self.start(**set_clock(self.world, 20 * 86400))
         self.assertEqual(list(await_that("it is still missed", self.findings)), ["math.add"])
+
+    def test_a_function_that_was_retired_under_an_earlier_release_is_not_missed(self):
+        self.start()
+        self.await_whole()
+        self.world.eu_node.call("us.math.add", 1)
+        self.apply(BLOCK)
+        self.bridge.stop()
+        self.sql("DELETE FROM settings WHERE name = 'in_use'", f"UPDATE usage SET at = at - {DAY_MS}",
+                 "CREATE TEMP TABLE daily AS SELECT * FROM usage", f"UPDATE daily SET at = at - {DAY_MS}", "INSERT INTO usage SELECT * FROM daily")
+        self.start()
+        self.bridge.await_link("eu")
+        self.world.eu.await_link("us")
+        self.bridge.await_connected([self.world.us_node])
+        self.world.eu_node.call("us.math.square", 1)
+        self.apply(BLOCK.replace("function: math.add", "function: 'math.*'"))
+        await_that("the other function is missed", lambda: "math.square" in self.findings())
+        self.assertEqual(list(self.findings()), ["math.square"])
 
     def test_after_a_start_an_earlier_acknowledgement_of_the_link_s_alert_covers_no_later_loss(self):
         self.start()

@@ -243,7 +243,7 @@ class UsageTest(StateTest):
         def refused(text, code=2):
             usage = self.ask("policy", "diff", self.world.write("sent.yaml", text), "--since", "7d", code=code)["usage"]
             self.assertEqual(usage["calls"], 6)
-            self.assertIn("no record from", usage["incomplete"][0])
+            self.assertIn("records are missing from", usage["incomplete"][0])
             return [(row["caller"], row["function"], row["calls"], row["rule"], row["why"]) for row in usage["refused"]]
         self.make_calls()
         self.ctl("link", "disable", "eu")
@@ -332,7 +332,7 @@ class UsageTest(StateTest):
         self.make_calls()
         self.assertIn("--link", self.ctl("policy", "suggest", code=1))
         text = self.apply_suggestion()
-        for words in ("# exported, but not called: math.square\n", "# incomplete: no record from", "id: internal"):
+        for words in ("# exported, but not called: math.square\n", "# incomplete: records are missing from", "id: internal"):
             self.assertIn(words, text)
         self.assertEqual(self.world.eu_node.call("us.math.add", 1, 2), 3)
         self.assertEqual(self.world.us_node.call("eu.text.upper", "a"), "A")

@@ -5,7 +5,7 @@ import json
 import signal
 import sqlite3
 import time
-from datetime import datetime
+from datetime import datetime, timezone
 from pathlib import Path
 
 from browser import Browser
@@ -24,6 +24,10 @@ def causes(subject):
 
 def events(bridge, options):
     return [(one["kind"], one["function"], one["reason"]) for one in bridge.json(f"events {options}")["events"]]
+
+
+def iso(milliseconds):
+    return datetime.fromtimestamp(milliseconds / 1000, timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 class StabilityCase(HostsCase):
@@ -103,6 +107,25 @@ class Answers(StabilityCase):
         self.assertNotIn("no function named", self.us.ctl("links --stability --function eu.math.add"))
         self.assertRegex(self.us.ctl("links --stability --until 2d"), r"eu +- +- +- +0 ")
 
+    def test_a_cut_answer_says_so_in_each_format(self):
+        self.us.ctl("silence --link eu --for 1m")
+        self.us.ctl("reload")
+        for command in ("events --limit 1", "events --since 1h --limit 1", "audit --limit 1", "functions --limit 1"):
+            with self.subTest(command):
+                bridge = self.eu if command.startswith("functions") else self.us
+                self.assertTrue(bridge.json(command)["more"])
+                for output in ("table", "lines"):
+                    self.assertIn("incomplete: ", bridge.ctl(f"-o {output} {command}"))
+        for command in ("events", "audit", "functions", "links --stability"):
+            with self.subTest(command):
+                self.assertNotIn("incomplete", self.us.ctl(command))
+        for command in ("events", "links --stability", "usage"):
+            with self.subTest(f"{command} of a time before the first start"):
+                answer = self.us.json(f"{command} --since 2d")
+                self.assertEqual(len(answer.get("stability", answer)["gaps"]), 1)
+                for output in ("table", "lines"):
+                    self.assertIn("incomplete: ", self.us.ctl(f"-o {output} {command} --since 2d"))
+
     def test_a_lost_function_is_gone_in_all_views(self):
         self.eu.ctl("unshare us --export math.add --yes")
         await_that("the finding", lambda: "function-lost" in self.us.get("/v1/findings"))
@@ -128,11 +151,11 @@ class Restarts(StabilityCase):
         self.us.stop()
         self.eu.ctl("unshare us --export math.add --yes")
         self.us.start()
-        self.await_prunes(self.us, withdrawn=1)
+        self.await_prunes(self.us, unknown=1)
         self.assertEqual(causes(report(self.us)), [("bridge_down", "bridge")])
         self.us.stop()
         self.us.start()
-        self.assertRegex(self.us.ctl("links --stability"), r"% +0 +- +1 withdrawn")
+        self.assertRegex(self.us.ctl("links --stability"), r"% +0 +- +1 unknown")
         self.assertEqual(len(events(self.us, "--kind pruned")), 1)
 
     def test_the_time_that_a_backup_lacks_is_no_downtime_unless_the_bridge_was_stopped(self):
@@ -152,6 +175,14 @@ class Restarts(StabilityCase):
         self.us.start()
         await_that("the second outage", lambda: len(report(self.us)["outages"]) == 2)
         self.assertGreater(datetime.fromisoformat(report(self.us)["outages"][-1]["since"]).timestamp(), restored)
+
+    def test_events_that_a_restart_has_dropped_are_a_gap(self):
+        self.us.stop()
+        with contextlib.closing(sqlite3.connect(self.us.path("state/state.db"))) as database, database:
+            database.executemany("INSERT INTO events(kind, at, event) VALUES('reload', ?, '{\"reason\":\"applied\"}')",
+                                 [(int(time.time() * 1000),)] * 1000)
+        self.us.start()
+        self.assertEqual([len(self.us.json(f"events --kind {kind}")["gaps"]) for kind in ("reload", "link")], [1, 0])
 
     def test_a_policy_that_changes_during_a_restart_is_named(self):
         for bridge, link in ((self.us, "eu"), (self.eu, "us")):
@@ -190,16 +221,21 @@ class Restarts(StabilityCase):
             return b"".join(bytes(number >> shift & 127 | (128 if shift < 21 else 0) for shift in (0, 7, 14, 21))
                             for number in numbers) + bytes(count - len(numbers))
         step = 3 * 3600 * 1000
+        first = int(time.time() * 1000) // step - 40
         self.us.stop()
         with contextlib.closing(sqlite3.connect(self.us.path("state/state.db"))) as database, database:
             database.executescript("DROP TABLE stability; DELETE FROM history")
-            for slot, up in enumerate((step, step // 3, step), int(time.time() * 1000) // step - 40):
+            for slot, up in enumerate((step, step // 3, step), first):
                 database.executemany("INSERT INTO history VALUES(?, ?, ?, ?)",
                                      [(step, slot * step, "", cells(21, step)), (step, slot * step, "eu", cells(39, step, up))])
         for _ in range(2):
             link = report(self.us.start(), "--until 1d")
             self.assertEqual((link["recorded_seconds"], link["down_seconds"], causes(link)), (9 * 3600, 2 * 3600, [("unknown", None)]))
             self.assertEqual(report(self.us)["flaps"], 0)
+            # That time has no prunes, and the answer says so.
+            since, until = (iso((first + slots) * step) for slots in (0, 3))
+            gap, = self.us.json(f"links --stability --since {since} --until {until}")["stability"]["gaps"]
+            self.assertEqual((gap["from"][:19], gap["until"][:19]), (since[:19], until[:19]))
             self.us.stop()
 
 

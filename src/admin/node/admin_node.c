@@ -197,7 +197,8 @@ list_function(void *state)
     const struct catalog_entry *entry = catalog_scan(member_catalog(member), &question->cursor);
     if (entry == NULL) {
         return admin_stream_end_list(
-            &question->stream, json_pack("{s:o}", "total", admin_u64(question->total)));
+            &question->stream, json_pack("{s:o,s:b}", "total", admin_u64(question->total), "more",
+                                   question->total > question->limit));
     }
     const struct function_endpoint endpoint = catalog_endpoint(entry);
     bool is_local = span_equal(endpoint.key.node_id, member_config_of(member)->url);

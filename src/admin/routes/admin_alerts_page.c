@@ -57,7 +57,8 @@ list_alerts(void *state)
         admin_stream_add(&listing->stream, describe(alert));
     }
     return admin_stream_end_list(
-        &listing->stream, json_pack("{s:o}", "webhook", describe_webhook(&admin->alerts.sender)));
+        &listing->stream, json_pack("{s:o,s:b}", "webhook", describe_webhook(&admin->alerts.sender),
+                              "more", book->past_count >= ALERTS_PAST_MAX));
 }
 
 void

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_events.c - /v1/events: what became of functions, links, calls, policies and clocks, one by one, and why. */
 #include "admin/stability/past_events.h"
+#include "admin/store/admin_state_parts.h"
 #include "admin/views/admin_bridge.h"
 
 #define EVENTS_DEFAULT    100u
@@ -145,6 +146,14 @@ fold_key(const struct admin_event *event)
         span_from_text(event->is.reason));
 }
 
+static bool
+end_answer(struct question *question)
+{
+    return admin_stream_end_list(
+        &question->stream, json_pack("{s:o,s:b}", "gaps", gaps_describe(&question->past.gaps),
+                               "more", question->past.has_more));
+}
+
 /* ?fold=1: the newest event of each key, and how many more there are like it. One step. */
 static bool
 step_folded(void *state)
@@ -171,6 +180,8 @@ step_folded(void *state)
             groups[count].key = key;
             groups[count].similar = 0;
             groups[count++].newest = next;
+        } else {
+            question->past.has_more = true;
         }
     }
     while (count-- > 0) {
@@ -178,7 +189,7 @@ step_folded(void *state)
         (void)json_object_set_new(json, "similar", admin_u64(groups[count].similar));
         admin_stream_add(&question->stream, json);
     }
-    return admin_stream_end_list(&question->stream, json_object());
+    return end_answer(question);
 }
 
 /* Divide the limit: the engine's events get as much of it as they have among the newest of all. */
@@ -244,6 +255,7 @@ step(void *state)
     for (; count < question->limit && walk(question, heads, &next); count++) {
         batch[count % EVENTS_A_STEP] = next;
     }
+    question->past.has_more |= walk(question, heads, &next);
     for (uint32_t i = 0; i < EVENTS_A_STEP && count > 0; i++) {
         const struct admin_event *head = &batch[--count % EVENTS_A_STEP];
         if (!write_past(question, head->is.at.ns / (int64_t)MS_NS)) {
@@ -252,8 +264,7 @@ step(void *state)
         admin_stream_add(&question->stream, describe(question->admin, head));
         question->after = head->is.number;
     }
-    return count > 0 || !write_past(question, INT64_MAX) ||
-           admin_stream_end_list(&question->stream, json_object());
+    return count > 0 || !write_past(question, INT64_MAX) || end_answer(question);
 }
 
 static bool
@@ -291,6 +302,44 @@ read_scope(struct question *question, const struct admin_call *call, bool is_fol
 }
 
 static void
+note_drop(struct question *question, uint32_t kind, uint32_t session)
+{
+    const struct bridge_event first =
+        admin_event_after_drop(question->admin->bridge, kind, session);
+    question->past.has_more |= question->after > 0 && first.number > question->after + 1;
+    gaps_add(&question->past.gaps, (struct window){ 0, first.at.ns / (int64_t)MS_NS });
+}
+
+/* Add the times of which the engine has dropped events. With `after`, they only make the answer have more. */
+static void
+find_gaps(struct question *question, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = question->admin;
+    struct past_events *past = &question->past;
+    struct span since;
+    if (admin->record != NULL && question->after == 0) {
+        gaps_begin(&past->gaps, admin->record,
+            question->has_period ? past->window : (struct window){ 0, INT64_MAX },
+            admin_query(call, "since", &since));
+    }
+    for (uint32_t kind = 0; admin->state != NULL && kind < ADMIN_EVENT_KIND_COUNT; kind++) {
+        bool is_in_record = kind == RIB_EVENT_PRUNED || kind == RIB_EVENT_RETURNED;
+        if (!question->kinds[kind] || (question->has_period && is_in_record)) {
+            continue;
+        }
+        gaps_add(&past->gaps, (struct window){ 0, admin->state->events_since_ms[kind] });
+        if (question->link != ADMIN_ANY_LINK) {
+            note_drop(question, kind, question->link);
+            continue;
+        }
+        note_drop(question, kind, SESSION_NONE);
+        for (uint32_t link = 0; admin_bridge_seek_link(admin, &link); link++) {
+            note_drop(question, kind, link);
+        }
+    }
+}
+
+static void
 begin_search(struct question *question)
 {
     struct past_events *past = &question->past;
@@ -318,6 +367,7 @@ admin_bridge_serve_events(void *self, const struct admin_call *call)
         return;
     }
     (void)admin_query(call, "function", &question.function);
+    find_gaps(&question, call);
     question.last = rib_last_event(bridge_rib(question.admin->bridge));
     struct question *state =
         admin_stream_create(self, call, sizeof(*state), fold == 1 ? step_folded : step);

@@ -468,7 +468,8 @@ step(void *state)
         uint64_t total = is_complete(question) ? count_all(question) : question->total;
         return admin_stream_end_list(&question->stream,
             question->is_paged ? json_pack("{s:o}", "next", describe_place(question))
-                               : json_pack("{s:o}", "total", admin_u64(total)));
+                               : json_pack("{s:o,s:b}", "total", admin_u64(total), "more",
+                                     total > question->limit));
     }
     bool has_table =
         place->table <= TABLE_IMPORTS ||

@@ -49,5 +49,9 @@ admin_bridge_serve_traces(void *self, const struct admin_call *call)
                     "hops", describe_hops(trace->hops), "cache", describe_cache(&trace->cached)));
         }
     }
-    admin_reply_json(call->response, json_pack("{s:o}", "traces", list));
+    bool has_more = false;
+    for (uint32_t link = 0; all && admin_bridge_seek_link(admin, &link); link++) {
+        has_more |= fifo_first_after_drop(bridge_traces(admin->bridge), link) != NULL;
+    }
+    admin_reply_json(call->response, json_pack("{s:o,s:b}", "traces", list, "more", has_more));
 }

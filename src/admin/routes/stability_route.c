@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stability_route.c - /v1/stability: availability, outages and prunes of any past period. */
 #include "admin/stability/absences.h"
+#include "admin/stability/gaps.h"
 #include "admin/stability/report.h"
 #include "admin/views/admin_bridge.h"
 
@@ -42,6 +43,8 @@ struct request {
     const struct record_link *link; /* the last one that was begun */
     bool is_in_link;
     struct totals totals;
+    struct gaps gaps;
+    bool has_more; /* outages or functions count that are not listed */
 };
 
 static void
@@ -54,7 +57,7 @@ write_function(struct request *request, const struct record_subject *function,
     json_begin_object(json);
     report_put_names(json, function);
     json_put_bool(json, "in_use", report_is_in_use(request->record, function, options.window));
-    report_put_figures(json, request->record, function, sums, &options);
+    request->has_more |= !report_put_figures(json, request->record, function, sums, &options);
     json_end_object(json);
 }
 
@@ -77,7 +80,7 @@ is_uneventful(const struct record_subject *function)
     while (i < function->mark_count && !function->marks[i].state.is_gone) {
         i++;
     }
-    return i == function->mark_count;
+    return i == function->mark_count && function->floor_ms == 0;
 }
 
 static void
@@ -103,6 +106,7 @@ scan_function(struct request *request)
         was_there |= sums.prunes[i] > 0;
     }
     totals->returns += sums.returns;
+    gaps_add(&request->gaps, sums.gap);
     is_in_use = is_in_use && sums.recorded_ms > 0;
     if (is_in_use) {
         const struct window used = report_time_in_use(request->record, function, window);
@@ -111,6 +115,7 @@ scan_function(struct request *request)
             is_whole ? sums : timeline_sum(request->record, function, used);
         int64_t usual_ms =
             part.own_outages == 0 ? 0 : absences_usual_ms(request->record, function, used);
+        gaps_add(&request->gaps, part.gap);
         totals->in_use++;
         totals->recorded_ms += part.recorded_ms - usual_ms;
         totals->down_ms += part.down_ms - usual_ms;
@@ -153,7 +158,9 @@ begin_link(struct request *request, const struct record_link *link)
         request->totals = (struct totals){ .cursor = 0 };
         json_begin_object(json);
         json_put_string(json, "link", link->name);
-        report_put_figures(json, request->record, link->subject, &sums, &request->options);
+        gaps_add(&request->gaps, sums.gap);
+        request->has_more |=
+            !report_put_figures(json, request->record, link->subject, &sums, &request->options);
         json_put_u64(json, "flaps", sums.flaps);
         json_put_u64(json, "stalls", sums.stalls);
         json_put_array(json, "functions");
@@ -187,7 +194,9 @@ step(void *state)
         request->link =
             LIST_NEXT(struct record_link, request->link, &request->record->links, in_all);
         if (request->link == NULL) {
-            return admin_stream_end_list(&request->stream, json_object());
+            return admin_stream_end_list(
+                &request->stream, json_pack("{s:o,s:b}", "gaps", gaps_describe(&request->gaps),
+                                      "more", request->has_more));
         }
         if (request->only == NULL || request->only == request->link) {
             begin_link(request, request->link);
@@ -197,6 +206,7 @@ step(void *state)
     } else if (totals->worst_written < totals->worst_count) {
         write_ranked(request, totals->worst[totals->worst_written++]);
     } else {
+        request->has_more |= request->worst > 0 && totals->matching > totals->worst_count;
         end_link(&request->stream.json, totals);
         request->is_in_link = false;
     }
@@ -236,6 +246,9 @@ admin_bridge_serve_stability(void *self, const struct admin_call *call)
         !admin_query_number(call, "worst", WORST_MAX, &request.worst)) {
         return;
     }
+    struct span since;
+    gaps_begin(
+        &request.gaps, admin->record, request.options.window, admin_query(call, "since", &since));
     struct request *state = admin_stream_create(self, call, sizeof(*state), step);
     if (state != NULL) {
         request.stream = state->stream;

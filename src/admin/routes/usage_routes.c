@@ -123,6 +123,7 @@ admin_state_serve_busy(void *self, const struct admin_call *call)
     struct usage_group group;
     struct usage_row *row = NULL;
     bool is_of_partners;
+    bool has_more = false;
     size_t count = 0;
     size_t cursor = 0;
     if (!admin_bridge_query_view(call, &is_of_partners)) {
@@ -135,6 +136,7 @@ admin_state_serve_busy(void *self, const struct admin_call *call)
                 groups[at] = groups[at - 1];
             }
             groups[at] = group;
+            has_more |= count == BUSY_MAX;
             count += count < BUSY_MAX;
         }
     }
@@ -146,7 +148,7 @@ admin_state_serve_busy(void *self, const struct admin_call *call)
                 admin_text(groups[i].link), "direction", admin_bridge_direction(first->direction),
                 "calls", admin_u64(groups[i].total_calls)));
     }
-    admin_reply_json(call->response, json_pack("{s:o}", "functions", list));
+    admin_reply_json(call->response, json_pack("{s:o,s:b}", "functions", list, "more", has_more));
 }
 
 /* ---- Metrics ---- */

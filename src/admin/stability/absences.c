@@ -29,7 +29,7 @@ absences_is_of_provider(struct record_state state)
 {
     return (state.party == RECORD_PARTY_CLUSTER || state.party == RECORD_PARTY_PARTNER_CLUSTER) &&
            (state.reason == PRUNE_WITHDRAWN || state.reason == PRUNE_NODE_GOODBYE ||
-               is_crash(state));
+               state.reason == PRUNE_UNKNOWN || is_crash(state));
 }
 
 struct instant

@@ -24,6 +24,7 @@ void
 past_events_offer(struct past_events *past, const struct past_event *event)
 {
     if (past->count == past->limit) {
+        past->has_more = true;
         if (past->limit == 0 || event->at_ms <= past->events[0].at_ms) {
             return;
         }
@@ -64,8 +65,14 @@ past_events_search(struct past_events *past, struct record *record)
         *position = (struct report_ref){ .link = LIST_NEXT(struct record_link, position->link,
                                              &record->links, in_all) };
         past->is_in_link = past->only == NULL || past->only == position->link;
-        return position->link != NULL &&
-               (past->kinds[RIB_EVENT_PRUNED] || past->kinds[RIB_EVENT_RETURNED]);
+        if (position->link == NULL ||
+            !(past->kinds[RIB_EVENT_PRUNED] || past->kinds[RIB_EVENT_RETURNED])) {
+            return false;
+        }
+        if (past->is_in_link) {
+            gaps_add(&past->gaps, position->link->subject->lost);
+        }
+        return true;
     }
     uint64_t cursor = position->cursor;
     const struct record_subject *function = map_scan(&position->link->functions, &cursor);
@@ -74,6 +81,7 @@ past_events_search(struct past_events *past, struct record *record)
         (past->function.size == 0 || report_has_name(function, past->function) ||
             span_equal(function->renamed_to, past->function))) {
         position->id = record_subject_id(&function->key);
+        gaps_add(&past->gaps, record_dropped_time(function));
         timeline_walk(record, function, past->window, offer_outage, past);
     }
     position->cursor = cursor;

@@ -3,6 +3,7 @@
 #ifndef ADMIN_STABILITY_PAST_EVENTS_H
 #define ADMIN_STABILITY_PAST_EVENTS_H
 
+#include "admin/stability/gaps.h"
 #include "admin/stability/prunes.h"
 #include "admin/stability/report.h"
 
@@ -13,7 +14,7 @@ struct past_event {
     struct report_ref function; /* zeroed: it holds the place of an event that the caller has */
 };
 
-/* The caller sets the members up to `events`, and zeroes the rest. */
+/* The caller sets the members up to `events` and `gaps`, and zeroes the rest. */
 struct past_events {
     struct window window;
     const bool *kinds;              /* by enum rib_event_kind */
@@ -23,6 +24,8 @@ struct past_events {
     size_t limit;
     struct past_event *events; /* has `limit` items; a heap with the oldest on top */
     size_t count;
+    struct gaps gaps; /* the search adds the times of which marks were dropped */
+    bool has_more;    /* an event was beyond the limit */
     struct report_ref position;
     bool is_in_link;
 };

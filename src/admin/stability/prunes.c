@@ -146,6 +146,23 @@ count_period(void *owner, const struct period *period)
     }
 }
 
+static void
+count_folds(const struct counting *counting, const struct record_subject *function)
+{
+    struct recent_prunes *recent = counting->recent;
+    for (uint32_t i = 0; i < function->fold_count; i++) {
+        const struct record_fold *fold = &function->folds[i];
+        if (fold->time.since_ms < counting->window.since_ms) {
+            continue;
+        }
+        for (uint32_t reason = 0; reason < PRUNE_REASON_COUNT; reason++) {
+            recent->counts[reason] += fold->prunes[reason];
+        }
+        recent->expires_ms =
+            earlier_ms(recent->expires_ms, fold->time.since_ms + counting->length_ms);
+    }
+}
+
 const uint64_t *
 prunes_count_recent(struct record *record, struct record_link *link, enum link_window window)
 {
@@ -164,6 +181,7 @@ prunes_count_recent(struct record *record, struct record_link *link, enum link_w
         if (counting.window.until_ms > counting.window.since_ms) {
             timeline_walk(record, function, counting.window, count_period, &counting);
         }
+        count_folds(&counting, function);
     }
     return recent->counts;
 }

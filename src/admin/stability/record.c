@@ -115,6 +115,34 @@ record_note_removal(struct record *record, uint64_t id)
     }
 }
 
+void
+record_note_loss(struct record *record, struct record_subject *subject, struct window time)
+{
+    if (time.since_ms < time.until_ms && !window_includes(subject->lost, time)) {
+        subject->lost = window_join(subject->lost, time);
+        record_note_change(record, subject);
+    }
+}
+
+void
+record_note_overflow(struct record *record, struct record_link *link, int64_t at_ms)
+{
+    record->dropped++;
+    if (link != NULL) {
+        link->has_overflowed = true;
+        record_note_loss(record, link->subject, (struct window){ at_ms, at_ms + 1 });
+    }
+}
+
+struct window
+record_dropped_time(const struct record_subject *subject)
+{
+    return subject->fold_count == 0
+               ? subject->lost
+               : window_join(subject->lost,
+                     (struct window){ subject->folds[0].time.since_ms, subject->floor_ms });
+}
+
 static void
 account(struct record *record, struct record_link *link, size_t old_size, size_t size)
 {
@@ -213,6 +241,9 @@ free_subject(struct record *record, struct record_subject *subject)
     record_set_text(record, subject, &subject->source, SPAN_NONE);
     record_set_text(record, subject, &subject->rule, SPAN_NONE);
     record_set_text(record, subject, &subject->renamed_to, SPAN_NONE);
+    record_set_text(record, subject, &subject->arrivals, SPAN_NONE);
+    record->fold_count -= subject->fold_count;
+    mem_give(&record->mem, subject->folds, subject->fold_count * sizeof(*subject->folds));
     list_remove(&subject->in_revisions);
     list_remove(&subject->in_gone);
     list_remove(&subject->in_unreported);
@@ -274,6 +305,19 @@ has_capacity(const struct record *record, const struct record_link *link, size_t
     return record->subjects_size + size <= (is_within_share ? 4 : 3) * quarter;
 }
 
+/* The totals of its link lose what it has counted. */
+static void
+displace(struct record *record, struct record_subject *subject)
+{
+    struct window time = record_dropped_time(subject);
+    if (subject->mark_count > 0) {
+        time = window_join(
+            time, (struct window){ subject->marks[0].at_ms, last_change_ms(subject) + 1 });
+    }
+    record_note_loss(record, subject->link->subject, time);
+    record_remove_function(record, subject);
+}
+
 /* false: the link has no function that is gone and has been reported. */
 static bool
 evict(struct record *record, const struct record_link *link)
@@ -290,7 +334,7 @@ evict(struct record *record, const struct record_link *link)
         }
     }
     if (victim != NULL) {
-        record_remove_function(record, victim);
+        displace(record, victim);
     }
     return victim != NULL;
 }
@@ -309,7 +353,7 @@ limit_versions(struct record *record, const struct record_link *link, struct spa
         each = record_next_namesake(each) == first ? NULL : record_next_namesake(each);
     }
     if (count >= VERSIONS_MAX) {
-        record_remove_function(record, oldest);
+        displace(record, oldest);
     }
 }
 
@@ -353,7 +397,9 @@ record_ensure(struct record *record, const struct record_key *key)
     if (link != NULL) {
         subject = key->kind == RECORD_LINK ? link->subject : add_function(record, link, key);
     }
-    record->dropped += subject == NULL;
+    if (subject == NULL) {
+        record_note_overflow(record, link, record->now_ms);
+    }
     return subject;
 }
 

@@ -42,6 +42,33 @@ later_ms(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
+struct window {
+    int64_t since_ms;
+    int64_t until_ms; /* exclusive */
+};
+
+static inline bool
+window_has(struct window window, int64_t at_ms)
+{
+    return at_ms >= window.since_ms && at_ms < window.until_ms;
+}
+
+static inline bool
+window_includes(struct window window, struct window part)
+{
+    return part.since_ms >= window.since_ms && part.until_ms <= window.until_ms;
+}
+
+/* The shortest window that has both. Either may be empty. */
+static inline struct window
+window_join(struct window a, struct window b)
+{
+    if (a.since_ms >= a.until_ms || b.since_ms >= b.until_ms) {
+        return b.since_ms >= b.until_ms ? a : b;
+    }
+    return (struct window){ earlier_ms(a.since_ms, b.since_ms), later_ms(a.until_ms, b.until_ms) };
+}
+
 /* These continue enum prune_reason. The values are stored. */
 enum record_reason {
     RECORD_UP = 32,
@@ -102,6 +129,24 @@ struct record_run {
     bool ends_record; /* the time after it is unknown and no downtime, as when the clock was set */
 };
 
+/* The outage that was going on at the start of a fold. The values are stored. */
+enum fold_carried { FOLD_CARRIES_NONE = 0, FOLD_CARRIES_LINKS, FOLD_CARRIES_OWN };
+
+/* See folds.h. The counts of outages are of those that began in its time. */
+struct record_fold {
+    struct window time;
+    int64_t recorded_ms;
+    int64_t down_ms;
+    uint32_t outages;
+    uint32_t own_outages;
+    uint32_t flaps;
+    uint32_t stalls;
+    uint32_t returns;
+    uint32_t prunes[PRUNE_REASON_COUNT];
+    uint8_t carried; /* enum fold_carried */
+    uint8_t carried_reason;
+};
+
 /* The values are stored. */
 enum record_kind { RECORD_LINK = 0, RECORD_IMPORT, RECORD_EXPORT };
 
@@ -118,10 +163,14 @@ struct record_subject {
     struct span source;        /* the function's name before policy */
     struct span rule;          /* that caused its last loss, or else had let it through */
     struct span renamed_to;    /* by its last loss; or empty */
+    struct span arrivals;      /* arrivals.h */
     struct record_mark *marks; /* ordered by time */
     uint32_t mark_count;
     uint32_t mark_capacity;
-    int64_t floor_ms;        /* the time before it was dropped */
+    int64_t floor_ms;          /* the time before it was dropped */
+    struct record_fold *folds; /* of that time, in its order */
+    uint32_t fold_count;
+    struct window lost; /* its figures may be wrong in this time; of a link: its functions' too */
     uint32_t first_used_day; /* days since 1970 with a call; 0: none */
     uint32_t last_used_day;
     uint64_t revision;
@@ -154,9 +203,10 @@ struct record_link {
     struct list in_all;
     struct record_subject *subject; /* of the link itself */
     struct map functions;
-    struct map sources; /* the newest import of each name before policy */
-    struct list gone;   /* the functions that this bridge does not hold, the longest gone first */
-    size_t size;        /* of its subjects, without their marks */
+    struct map sources;  /* the newest import of each name before policy */
+    struct list gone;    /* the functions that this bridge does not hold, the longest gone first */
+    size_t size;         /* of its subjects, without their marks */
+    bool has_overflowed; /* since the start of the process, a function or mark found no capacity */
     struct recent_prunes recent[LINK_WINDOW_COUNT]; /* the cache of prunes_count_recent() */
     /* Fields that prunes.c maintains, since the start of the process: */
     uint64_t prunes[PRUNE_REASON_COUNT];
@@ -177,6 +227,7 @@ struct record {
     size_t size_max;
     size_t subjects_size;
     size_t mark_count;
+    size_t fold_count;
     uint64_t dropped; /* changes that found no capacity */
     int64_t full_ms;  /* when trimming last freed too little */
     uint64_t name_hash;
@@ -232,7 +283,7 @@ record_next_namesake(const struct record_subject *subject)
     return CONTAINER_OF(subject->namesakes.next, struct record_subject, namesakes);
 }
 
-/* Replace `source`, `rule` or `renamed_to` of the subject. */
+/* Replace one of the subject's texts. */
 void record_set_text(
     struct record *record, struct record_subject *subject, struct span *member, struct span text);
 
@@ -250,6 +301,11 @@ void record_note_use(struct record *record, struct record_subject *subject, uint
 /* End the open interval of a lost function, for all siblings. */
 void record_retire(struct record *record, struct record_subject *subject);
 
+/* Extend the subject's `lost`. */
+void record_note_loss(struct record *record, struct record_subject *subject, struct window time);
+/* The time of which the subject lacks marks. Empty: it has all. */
+struct window record_dropped_time(const struct record_subject *subject);
+
 /* Drop what is older than RECORD_KEEP_MS of recorded time, so that a wrong clock drops nothing. */
 void record_expire(struct record *record);
 
@@ -262,7 +318,7 @@ bool record_has_witness(const struct record *record, uint64_t id);
 void record_merge_run(struct record *record, struct record_run run);
 void record_merge_mark(
     struct record *record, struct record_subject *subject, struct record_mark mark);
-/* Drop the subject's time before `floor_ms`. */
+/* Drop the subject's marks before `floor_ms`. The caller accounts for their time. */
 void record_raise_floor(struct record *record, struct record_subject *subject, int64_t floor_ms);
 /* The bits of the siblings that answer. */
 void record_set_live(struct record *record, uint64_t siblings);

@@ -2,6 +2,7 @@
 /* record_codec.c - see record_codec.h. */
 #include "admin/stability/record_codec.h"
 
+#include "admin/stability/folds.h"
 #include "core/json/json_put.h"
 #include "core/limits.h"
 
@@ -29,6 +30,17 @@ write_subject(
     json_put_i64(&json, "floor", subject->floor_ms);
     json_put_u64(&json, "first_used", subject->first_used_day);
     json_put_u64(&json, "last_used", subject->last_used_day);
+    json_put_nonempty(&json, "arrivals", subject->arrivals);
+    if (subject->floor_ms > 0) {
+        json_write_key(&json, "folds");
+        folds_write(&json, subject);
+    }
+    if (subject->lost.until_ms > 0) {
+        json_put_array(&json, "lost");
+        json_write_i64(&json, subject->lost.since_ms);
+        json_write_i64(&json, subject->lost.until_ms);
+        json_end_array(&json);
+    }
     json_put_array(&json, "witnesses");
     for (uint32_t i = 0; i < subject->mark_count; i++) {
         if (numbers[subject->marks[i].witness] == 0) {
@@ -136,7 +148,7 @@ decode_state(int64_t code, enum record_kind kind)
     bool is_gone = (code & 1) != 0 && kind != RECORD_LINK;
     if (reason >= PRUNE_REASON_COUNT &&
         (is_gone || reason < RECORD_UP || reason >= RECORD_REASON_COUNT)) {
-        reason = is_gone ? (uint8_t)PRUNE_WITHDRAWN : (uint8_t)RECORD_UNKNOWN;
+        reason = is_gone ? (uint8_t)PRUNE_UNKNOWN : (uint8_t)RECORD_UNKNOWN;
     }
     return (struct record_state){ reason, party < RECORD_PARTY_COUNT ? party : 0, is_gone };
 }
@@ -167,14 +179,49 @@ merge_marks(struct record *record, struct record_subject *subject, const json_t 
     return at_ms;
 }
 
+/* Whether the sender's first mark is new here. The ones that it has dropped before it may be too. */
+static bool
+lacks_first_mark(const struct record_subject *subject, const json_t *item, int64_t *before_ms)
+{
+    int64_t at_ms = read_number(json_array_get(json_object_get(item, "marks"), 0), TIME_MAX_MS);
+    uint32_t i = 0;
+    while (i < subject->mark_count && subject->marks[i].at_ms < at_ms) {
+        *before_ms = subject->marks[i++].at_ms;
+    }
+    return at_ms > subject->floor_ms &&
+           (i == subject->mark_count || subject->marks[i].at_ms > at_ms);
+}
+
+/* Take over what the sender has of the time whose marks never came here. */
+static void
+merge_dropped(struct record *record, struct record_subject *subject, const json_t *item)
+{
+    const json_t *lost = json_object_get(item, "lost");
+    struct window dropped = { 1, read_number(json_object_get(item, "floor"), TIME_MAX_MS) };
+    bool is_new = subject->mark_count == 0 ||
+                  (dropped.until_ms > 0 && dropped.until_ms < subject->marks[0].at_ms);
+    if (is_new && subject->floor_ms == 0 && dropped.until_ms > 0) {
+        record_raise_floor(record, subject, dropped.until_ms);
+        if (!folds_read(record, subject, json_object_get(item, "folds"))) {
+            record_note_loss(record, subject, dropped);
+        }
+    } else if (dropped.until_ms > 0 && lacks_first_mark(subject, item, &dropped.since_ms)) {
+        record_note_loss(record, subject, dropped);
+    }
+    if (is_new || subject->key.kind == RECORD_LINK) {
+        record_note_loss(record, subject,
+            (struct window){ later_ms(read_number(json_array_get(lost, 0), TIME_MAX_MS), 0),
+                read_number(json_array_get(lost, 1), TIME_MAX_MS) });
+    }
+}
+
 static void
 merge_subject(struct record *record, struct record_subject *subject, const json_t *item)
 {
-    int64_t floor_ms = read_number(json_object_get(item, "floor"), TIME_MAX_MS);
     int64_t known_ms = subject->mark_count == 0 ? 0 : subject->marks[subject->mark_count - 1].at_ms;
-    /* The sender has dropped marks that never came here. */
-    if (floor_ms > 0 && (subject->mark_count == 0 || floor_ms < subject->marks[0].at_ms)) {
-        record_raise_floor(record, subject, floor_ms);
+    merge_dropped(record, subject, item);
+    if (subject->mark_count == 0) {
+        record_set_text(record, subject, &subject->arrivals, admin_get_span(item, "arrivals"));
     }
     if (merge_marks(record, subject, item) > known_ms) {
         record_set_text(record, subject, &subject->source, admin_get_span(item, "source"));
@@ -207,6 +254,12 @@ record_merge_item(struct record *record, const json_t *item, struct record_subje
     if (key.link.size > 0 && key.link.size <= NAME_SIZE_MAX && key.name.size <= NAME_SIZE_MAX &&
         key.version.size <= NAME_SIZE_MAX && (key.name.size == 0) == (kind == RECORD_LINK)) {
         *subject = record_ensure(record, &key);
+        int64_t first_ms =
+            read_number(json_array_get(json_object_get(item, "marks"), 0), TIME_MAX_MS);
+        struct record_link *link = *subject == NULL ? record_find_link(record, key.link) : NULL;
+        if (link != NULL && first_ms > 0) {
+            record_note_loss(record, link->subject, (struct window){ first_ms, first_ms + 1 });
+        }
     }
     if (*subject != NULL) {
         merge_subject(record, *subject, item);

@@ -4,7 +4,7 @@
  *
  *   a run      [witness, since, until, ends_record]
  *   a subject  {kind, link, name, version, source, rule, renamed_to, floor, first_used, last_used,
- *               witnesses: [id], marks: [time, code, ...]}
+ *               arrivals, folds, lost: [since, until], witnesses: [id], marks: [time, code, ...]}
  *
  * The time of a mark is the difference to the one before. Its code has, from the lowest bit on:
  * is_gone (1 bit), the party (3), the reason (6), and an index into `witnesses`.

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* record_marks.c - adds marks, and drops the oldest ones of the subjects that have the most. */
+#include "admin/stability/folds.h"
 #include "admin/stability/record_parts.h"
-
-/* An array of marks is at least half full. The stored form of a mark is smaller. */
-#define MARK_COST (2 * sizeof(struct record_mark))
 
 /* A search for marks to drop reads all subjects, so one that has failed is not repeated sooner. */
 #define TRIM_PAUSE_MS 10000
@@ -66,14 +64,15 @@ record_raise_floor(struct record *record, struct record_subject *subject, int64_
             (subject->mark_count - first) * sizeof(*subject->marks));
         shorten(record, subject, subject->mark_count - first);
     }
-    record->segments_of = NULL;
+    record->segments_of = subject->key.kind == RECORD_LINK ? NULL : record->segments_of;
 }
 
 static void
 keep_newest(struct record *record, struct record_subject *subject, uint32_t count)
 {
     if (subject->mark_count > count) {
-        record_raise_floor(record, subject, subject->marks[subject->mark_count - count].at_ms);
+        int64_t wanted_ms = subject->marks[subject->mark_count - count].at_ms;
+        record_raise_floor(record, subject, folds_add(record, subject, wanted_ms));
     }
 }
 
@@ -90,27 +89,46 @@ record_drop_witness_marks(struct record *record, uint8_t witness)
     }
 }
 
+static size_t
+used_capacity(const struct record *record)
+{
+    return record->mark_count + FOLD_MARKS * record->fold_count;
+}
+
+/* Returns the most marks that a subject has left. A link comes after its functions, whose folds need its marks. */
+static uint32_t
+apply_quota(struct record *record, uint32_t quota)
+{
+    uint32_t most = 0;
+    LIST_EACH (struct record_link, link, &record->links, in_all) {
+        size_t cursor = 0;
+        for (struct record_subject *subject = NULL; subject != link->subject;) {
+            subject = map_next(&link->functions, &cursor);
+            subject = subject == NULL ? link->subject : subject;
+            keep_newest(record, subject, quota);
+            most = subject->mark_count > most ? subject->mark_count : most;
+        }
+    }
+    return most;
+}
+
 /* Lower one quota for all subjects until a sixteenth is free. false: no mark fits. */
 static bool
 make_capacity(struct record *record)
 {
-    size_t count_max = record->size_max / 2 / MARK_COST;
-    if (record->mark_count < count_max ||
+    size_t count_max = record_mark_capacity(record);
+    if (used_capacity(record) < count_max ||
         (record->full_ms != 0 && record->now_ms - record->full_ms < TRIM_PAUSE_MS)) {
-        return record->mark_count < count_max;
+        return used_capacity(record) < count_max;
     }
     record->has_trimmed = true;
     size_t goal = count_max / 16 * 15;
-    for (uint32_t quota = RECORD_MARKS_MAX; quota > 0 && record->mark_count > goal;) {
-        uint32_t most = 0;
-        LIST_EACH (struct record_subject, subject, &record->revisions, in_revisions) {
-            keep_newest(record, subject, quota);
-            most = subject->mark_count > most ? subject->mark_count : most;
-        }
+    for (uint32_t quota = RECORD_MARKS_MAX; quota > 0 && used_capacity(record) > goal;) {
+        uint32_t most = apply_quota(record, quota);
         quota = (most < quota ? most : quota) * 3 / 4;
     }
-    record->full_ms = record->mark_count > goal ? record->now_ms + 1 : 0;
-    return record->mark_count < count_max;
+    record->full_ms = used_capacity(record) > goal ? record->now_ms + 1 : 0;
+    return used_capacity(record) < count_max;
 }
 
 /* Whether the subject has this mark, or has dropped it for a later one below its floor. */
@@ -137,7 +155,7 @@ record_merge_mark(struct record *record, struct record_subject *subject, struct 
     }
     if (!make_capacity(record) || (subject->mark_count == subject->mark_capacity &&
                                       !resize(record, subject, 2 * subject->mark_count + 1))) {
-        record->dropped++;
+        record_note_overflow(record, subject->link, mark.at_ms);
         return;
     }
     uint32_t at = count_until(subject, mark.at_ms);

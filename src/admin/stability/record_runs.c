@@ -2,6 +2,7 @@
 /* record_runs.c - witnesses and their runs, the record's clock, and the expiry of old data. */
 #include <stdlib.h>
 
+#include "admin/stability/folds.h"
 #include "admin/stability/record_parts.h"
 
 /* A larger difference between the two clocks means that the wall clock was set. */
@@ -94,6 +95,10 @@ drop_brief_run(struct record *record)
         struct record_run *run = &record->runs[i];
         if (run->until_ms - run->since_ms < BRIEF_RUN_MS && !run->ends_record &&
             !continues(record, run)) {
+            LIST_EACH (struct record_link, link, &record->links, in_all) {
+                record_note_loss(
+                    record, link->subject, (struct window){ run->since_ms, run->until_ms });
+            }
             record_note_removal(record, record_run_id(record, run));
             record->run_count--;
             memmove(run, run + 1, (record->run_count - i) * sizeof(*run));
@@ -248,6 +253,7 @@ record_expire(struct record *record)
     drop_runs(record, floor_ms);
     LIST_EACH (struct record_subject, subject, &record->revisions, in_revisions) {
         bool is_held = false;
+        folds_drop(record, subject, floor_ms);
         if (subject->mark_count == 0 || subject->marks[0].at_ms >= floor_ms) {
             continue;
         }

@@ -13,6 +13,9 @@
 /* After a link comes up, the tables of a partner or hub that has just started may still grow. */
 #define SETTLE_MS 5000
 
+/* Nothing tells when a function that the record lacks goes, so its link's loss grows in these steps. */
+#define LOSS_STEP_MS 60000
+
 /* Evaluations in one poll; they take about a microsecond each. */
 #define WORK_MAX 256
 
@@ -89,6 +92,10 @@ poll_link(struct recorder *recorder, struct record_link *link, const struct link
     record_note(record, link->subject, state,
         record->now_ms - (was_up ? (int64_t)(seen->lost_ns / MS_NS) : 0));
     recorder->has_news |= was_up && !is_up;
+    if (link->has_overflowed && link->subject->lost.until_ms <= record->now_ms + RECORD_PAUSE_MS) {
+        record_note_loss(record, link->subject,
+            (struct window){ record->now_ms, record->now_ms + LOSS_STEP_MS });
+    }
     if (is_up && !was_up && before.reason != RECORD_STALLED) {
         link->up_ms = record->now_ms;
         link->is_settled = false;

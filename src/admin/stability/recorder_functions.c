@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* recorder_functions.c - the marks of functions: whether callers have lost one, and why. */
+#include "admin/stability/arrivals.h"
 #include "admin/stability/recorder.h"
 
 /* The sessions and paths of a function lose it within this time, if the cause is the same. */
@@ -86,6 +87,8 @@ describe_withdrawal(enum link_loss cause, bool is_remote)
             PRUNE_POLICY_REJECTED, is_remote ? RECORD_PARTY_PARTNER_BRIDGE : RECORD_PARTY_BRIDGE);
     case LINK_LOSS_LINK_DOWN:
         return gone_for(PRUNE_LINK_DOWN, RECORD_PARTY_PATH);
+    case LINK_LOSS_UNKNOWN:
+        return gone_for(PRUNE_UNKNOWN, provider);
     }
     return gone_for(PRUNE_WITHDRAWN, provider);
 }
@@ -137,7 +140,8 @@ queue_version(
     key.version = pack_text(&packer, key.version);
     *version = (struct removed_version){ .key = key,
         .loss = subject->loss,
-        .since_ms = subject->loss_ms - (int64_t)(event->age_ns / MS_NS),
+        .since_ms = earlier_ms(arrivals_find(subject, key.version),
+            subject->loss_ms - (int64_t)(event->age_ns / MS_NS)),
         .alive_ms = subject->alive_ms,
         .loss_ms = subject->loss_ms };
     recorder->versions_size += size_of(&key);
@@ -180,6 +184,7 @@ on_passed(void *owner, const struct rib_crossing *crossing, struct span source)
         note_rejection(recorder, &renamed, crossing->name);
     }
     record_set_text(recorder->record, subject, &subject->source, source);
+    arrivals_add(recorder->record, subject, crossing->version, step_ms(recorder));
     recorder_touch(recorder, subject);
     key.version = crossing->version;
     recorder_touch(recorder, record_find(recorder->record, &key));
@@ -233,9 +238,11 @@ note_removal(struct recorder *recorder, const struct rib_event *event)
             : gone_for(event->reason == PRUNE_TTL_EXPIRED ? PRUNE_STALE_TIMEOUT : event->reason,
                   is_of_link ? RECORD_PARTY_NONE : RECORD_PARTY_BRIDGE);
     /* The partner's other bridge may be down, and so send no cause. */
-    bool says_less = key.kind == RECORD_IMPORT && (is_of_link || loss.reason == PRUNE_WITHDRAWN) &&
-                     subject->loss.party == RECORD_PARTY_PARTNER_CLUSTER &&
-                     subject->loss_session != event->session;
+    bool says_less =
+        key.kind == RECORD_IMPORT &&
+        (is_of_link || loss.reason == PRUNE_WITHDRAWN || loss.reason == PRUNE_UNKNOWN) &&
+        subject->loss.party == RECORD_PARTY_PARTNER_CLUSTER &&
+        subject->loss_session != event->session;
     if (!says_less || step_ms(recorder) - subject->loss_ms > SAME_LOSS_MS) {
         subject->loss = loss;
         subject->loss_session = event->session;
@@ -402,7 +409,7 @@ describe_absence(const struct recorder *recorder, const struct record_subject *s
                       catalog_next_named(catalog, subject->source, NULL) != NULL;
     return is_kept_in ? gone_for(PRUNE_POLICY_REJECTED, RECORD_PARTY_BRIDGE)
                       : describe_withdrawal(
-                            LINK_LOSS_WITHDRAWN, has_remote_provider(recorder->record, subject));
+                            LINK_LOSS_UNKNOWN, has_remote_provider(recorder->record, subject));
 }
 
 /* No working session of the link has the function. `is_stale`: another one still has it. */
@@ -488,6 +495,14 @@ note_served(struct recorder *recorder, struct record_subject *subject)
     subject->loss = own.state.reason == RECORD_UP ? subject->loss : RECORD_STATE(RECORD_UP, NONE);
 }
 
+static bool
+is_in_tables(const void *recorder, const struct record_subject *function, struct span version)
+{
+    struct record_key key = function->key;
+    key.version = version;
+    return ask_engine(recorder, function->link, &key).service != FUNCTION_ABSENT;
+}
+
 static void
 evaluate(struct recorder *recorder, struct record_subject *subject)
 {
@@ -516,6 +531,11 @@ evaluate(struct recorder *recorder, struct record_subject *subject)
     case FUNCTION_ABSENT:
         note_missing(recorder, subject, seen.service == FUNCTION_STALE);
         break;
+    }
+    /* After a start, a version is not gone before the tables are complete. */
+    if (subject->link->is_settled ||
+        !record_state_is_held(record_own_mark(record, subject).state)) {
+        arrivals_keep(record, subject, is_in_tables, recorder);
     }
 }
 

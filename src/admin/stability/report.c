@@ -2,6 +2,7 @@
 /* report.c - see report.h. */
 #include "admin/stability/report.h"
 
+#include "base/minmax.h"
 #include "host/loop/log_sink.h"
 
 #define PPM 1000000
@@ -182,19 +183,22 @@ add_to_bars(void *owner, const struct period *period)
     }
 }
 
-void
+bool
 report_put_figures(struct json_writer *json, struct record *record,
     const struct record_subject *subject, const struct timeline_sums *sums,
     const struct report_options *options)
 {
     uint64_t count = options->is_own_only ? sums->own_outages : sums->outages;
-    struct listing listing = { json, options, count > options->limit ? count - options->limit : 0 };
+    uint64_t kept =
+        count - (options->is_own_only ? sums->folded_own_outages : sums->folded_outages);
+    uint64_t listed = min_u64(kept, options->limit);
+    struct listing listing = { json, options, kept - listed };
     report_put_availability(json, "availability", sums->recorded_ms, sums->down_ms);
     json_put_seconds(json, "recorded_seconds", sums->recorded_ms * (int64_t)MS_NS);
     json_put_seconds(json, "down_seconds", sums->down_ms * (int64_t)MS_NS);
     json_put_u64(json, "outage_count", count);
     json_put_array(json, "outages");
-    if (count > listing.skipped) {
+    if (listed > 0) {
         const struct window walked = options->is_own_only ? sums->own : options->window;
         timeline_walk(record, subject, walked, list_outage, &listing);
     }
@@ -208,4 +212,5 @@ report_put_figures(struct json_writer *json, struct record *record,
         }
         json_end_array(json);
     }
+    return listed == count;
 }

@@ -51,8 +51,8 @@ void report_put_time(struct json_writer *json, const char *key, int64_t at_ms);
 void report_put_availability(
     struct json_writer *json, const char *key, int64_t recorded_ms, int64_t down_ms);
 void report_put_names(struct json_writer *json, const struct record_subject *function);
-/* `sums` are those of the options' window. */
-void report_put_figures(struct json_writer *json, struct record *record,
+/* `sums` are those of the options' window. false: the list has fewer outages than the count. */
+bool report_put_figures(struct json_writer *json, struct record *record,
     const struct record_subject *subject, const struct timeline_sums *sums,
     const struct report_options *options);
 

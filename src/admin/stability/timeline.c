@@ -79,8 +79,9 @@ read_marks(struct reader *reader, int64_t until_ms)
 static uint32_t
 rank_of(struct record_state state)
 {
-    uint32_t vagueness = state.reason == RECORD_ABSENT        ? 4
-                         : state.reason == RECORD_BRIDGE_DOWN ? 3
+    uint32_t vagueness = state.reason == RECORD_ABSENT        ? 5
+                         : state.reason == RECORD_BRIDGE_DOWN ? 4
+                         : state.reason == PRUNE_UNKNOWN      ? 3
                          : state.party == RECORD_PARTY_BRIDGE
                              ? 2
                              : state.reason == PRUNE_WITHDRAWN || state.reason == PRUNE_LINK_DOWN;
@@ -462,10 +463,39 @@ add_period(void *owner, const struct period *period)
     }
 }
 
+/* `has_carried`: no earlier fold has counted the outage that goes on at its start. */
+static void
+add_fold(struct timeline_sums *sums, const struct record_fold *fold, bool has_carried)
+{
+    sums->recorded_ms += fold->recorded_ms;
+    sums->down_ms += fold->down_ms;
+    sums->folded_outages += fold->outages + has_carried;
+    sums->folded_own_outages +=
+        fold->own_outages + (has_carried && fold->carried == FOLD_CARRIES_OWN);
+    sums->flaps += fold->flaps + (has_carried && fold->carried_reason == PRUNE_LINK_DOWN);
+    sums->stalls += fold->stalls + (has_carried && fold->carried_reason == RECORD_STALLED);
+    sums->returns += fold->returns;
+    for (uint32_t i = 0; i < PRUNE_REASON_COUNT; i++) {
+        sums->prunes[i] += fold->prunes[i];
+    }
+}
+
 struct timeline_sums
 timeline_sum(struct record *record, const struct record_subject *subject, struct window window)
 {
-    struct summing summing = { .window = window };
+    struct summing summing = { .window = window, .sums.gap = subject->lost };
+    struct timeline_sums *sums = &summing.sums;
     timeline_walk(record, subject, window, add_period, &summing);
+    for (uint32_t i = 0; i < subject->fold_count; i++) {
+        const struct record_fold *fold = &subject->folds[i];
+        if (window_includes(window, fold->time)) {
+            add_fold(sums, fold,
+                fold->carried != FOLD_CARRIES_NONE && fold->time.since_ms == window.since_ms);
+        } else if (fold->time.since_ms < window.until_ms && fold->time.until_ms > window.since_ms) {
+            sums->gap = window_join(sums->gap, fold->time);
+        }
+    }
+    sums->outages += sums->folded_outages;
+    sums->own_outages += sums->folded_own_outages;
     return summing.sums;
 }

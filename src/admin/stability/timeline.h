@@ -11,11 +11,6 @@
 
 #include "admin/stability/record.h"
 
-struct window {
-    int64_t since_ms;
-    int64_t until_ms; /* exclusive */
-};
-
 /* A time in which the subject was up, or an outage. An outage is not cut to the window. */
 struct period {
     int64_t since_ms;
@@ -48,16 +43,14 @@ struct timeline_sums {
     uint32_t stalls;
     uint32_t returns;
     uint32_t prunes[PRUNE_REASON_COUNT];
-    struct window own; /* a part of the window that touches each of the own outages */
+    struct window own;       /* a part of the window that touches each of the own outages */
+    uint32_t folded_outages; /* of `outages`, those that a walk does not visit */
+    uint32_t folded_own_outages;
+    struct window gap; /* the dropped time that these sums lack; it may exceed the window */
 };
+/* With the folds that lie within the window. */
 struct timeline_sums timeline_sum(
     struct record *record, const struct record_subject *subject, struct window window);
-
-static inline bool
-window_has(struct window window, int64_t at_ms)
-{
-    return at_ms >= window.since_ms && at_ms < window.until_ms;
-}
 
 /* The length of the period's part within the window. */
 static inline int64_t

@@ -113,7 +113,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
         stored_readers_restore(state, settings);
         stored_losses_restore(state, settings);
         stored_uses_restore(state, json_object_get(settings, "in_use"), now);
-        stored_usage_restore(state);
+        stored_usage_restore(state, json_object_get(settings, "in_use") != NULL);
         flow_table_restore(&state->flows, json_object_get(settings, "flows"), now);
         log_applied(state);
     } else {

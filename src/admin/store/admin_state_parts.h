@@ -13,6 +13,7 @@
 #include "admin/usage/function_uses.h"
 #include "admin/usage/traffic_history.h"
 #include "admin/usage/usage.h"
+#include "admin/views/admin_bridge.h"
 #include "base/minmax.h"
 #include "config/config_bridge.h"
 
@@ -79,8 +80,10 @@ struct admin_state {
     uint64_t saved_event;    /* likewise */
     struct instant saved_history; /* admin_history.due at that time */
     json_t *link_indexes;         /* by name, while restoring */
-    json_t *event_reasons;        /* texts that restored events point to */
-    json_t *policy_actor;         /* who asked for the change that is under way; or NULL */
+    int64_t
+        events_since_ms[ADMIN_EVENT_KIND_COUNT]; /* earlier ones were not restored; 0: all were */
+    json_t *event_reasons;                       /* texts that restored events point to */
+    json_t *policy_actor; /* who asked for the change that is under way; or NULL */
     json_t *reload_actor;
     json_t *policy_record; /* an audit record that lacks its actor; or NULL */
 };
@@ -186,8 +189,8 @@ void stored_uses_write(const struct admin_state *state, struct buf *out, struct 
 void stored_uses_save(struct admin_state *state, struct state_batch *batch, struct now now);
 /* `stored` is the setting; it may be NULL or damaged. */
 void stored_uses_restore(struct admin_state *state, const json_t *stored, struct now now);
-/* After stored_uses_restore(). */
-void stored_usage_restore(struct admin_state *state);
+/* After stored_uses_restore(). `has_uses`: that had its setting. */
+void stored_usage_restore(struct admin_state *state, bool has_uses);
 
 /* ---- stored_inbox.c ---- */
 

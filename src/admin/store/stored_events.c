@@ -172,9 +172,22 @@ restore_event(void *owner, const struct state_value *columns)
     json_decref(json);
 }
 
+static void
+note_trimmed(void *owner, const struct state_value *columns)
+{
+    struct admin_state *state = owner;
+    for (uint32_t kind = 0; kind < ADMIN_EVENT_KIND_COUNT; kind++) {
+        if (columns[0].bytes.size == 0 || span_is(columns[0].bytes, admin_event_kinds[kind])) {
+            state->events_since_ms[kind] =
+                later_ms(state->events_since_ms[kind], columns[1].number);
+        }
+    }
+}
+
 void
 stored_events_restore(struct admin_state *state)
 {
+    state_read(state->disk, STATE_GET_EVENT_FLOORS, note_trimmed, state);
     state->event_reasons = json_object();
     state_read(state->disk, STATE_GET_EVENTS, restore_event, state);
     state->saved_event = rib_last_event(bridge_rib(state->admin->bridge));

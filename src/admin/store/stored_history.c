@@ -123,8 +123,10 @@ restore_slot(void *owner, const struct state_value *columns)
     struct admin_subject *subject = is_traffic                   ? &history->traffic
                                     : columns[2].bytes.size == 0 ? &history->cluster
                                                                  : &history->links[link];
-    if (subject->history == NULL ||
-        decode_cells(columns[3].bytes, cells) != subject->columns->count + 1) {
+    /* The slots of 0.8.0 and earlier end before the column of the reason `unknown`. */
+    size_t count = decode_cells(columns[3].bytes, cells);
+    if (subject->history == NULL || count > subject->columns->count + 1 ||
+        count < subject->columns->count + is_traffic) {
         return;
     }
     for (enum history_range range = 0; range < HISTORY_RANGE_COUNT; range++) {

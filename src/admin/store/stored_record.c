@@ -51,6 +51,13 @@ restore_item(void *owner, const struct state_value *columns)
 
 /* ---- Releases before 0.8.0 ---- */
 
+/* The witness of the converted time. */
+static uint64_t
+converted_id(const struct record *record)
+{
+    return record->name_hash >> 32 | 1;
+}
+
 /* Their slots say how long a link was up, but not when. The time in which it was down comes first. */
 static void
 convert_slot(const struct admin_bridge *admin, enum history_range range, uint64_t slot,
@@ -63,7 +70,7 @@ convert_slot(const struct admin_bridge *admin, enum history_range range, uint64_
         covered_ms < SLACK_MS) {
         return;
     }
-    run->witness = record_witness(record, record->name_hash >> 32 | 1);
+    run->witness = record_witness(record, converted_id(record));
     run->since_ms = at_ms - run->until_ms < SLACK_MS ? run->since_ms : at_ms;
     run->until_ms = earlier_ms(at_ms + covered_ms, until_ms);
     record_merge_run(record, *run);
@@ -114,6 +121,24 @@ convert_history(const struct admin_bridge *admin, int64_t now_ms)
     }
 }
 
+/* The converted time has no functions, and so no prunes. */
+static void
+note_converted_as_lost(struct record *record)
+{
+    struct window time = { 0, 0 };
+    for (uint32_t i = 0; i < record->run_count; i++) {
+        const struct record_run *run = &record->runs[i];
+        if (record->witnesses[run->witness] == converted_id(record)) {
+            time = window_join(time, (struct window){ run->since_ms, run->until_ms });
+        }
+    }
+    LIST_EACH (struct record_link, link, &record->links, in_all) {
+        if (link->subject->mark_count > 0 && link->subject->marks[0].at_ms < time.until_ms) {
+            record_note_loss(record, link->subject, time);
+        }
+    }
+}
+
 void
 stored_record_restore(struct admin_state *state, struct now now)
 {
@@ -123,4 +148,5 @@ stored_record_restore(struct admin_state *state, struct now now)
     /* After state_max was lowered, what was trimmed meanwhile has to shrink on the disk too. */
     state->saved_record = record->has_trimmed ? 0 : record->revision;
     convert_history(state->admin, stored_time(now.wall));
+    note_converted_as_lost(record);
 }

@@ -64,7 +64,17 @@ restore_row(void *owner, const struct state_value *columns)
 }
 
 void
-stored_usage_restore(struct admin_state *state)
+stored_usage_restore(struct admin_state *state, bool has_uses)
 {
     state_read(state->disk, STATE_GET_RECENT_USAGE, restore_row, state);
+    /*
+     * The usage alone does not say which functions were retired. So one without a call in the last
+     * hour, which is what 0.7.0 watched, is in use again only once it is on offer.
+     */
+    LIST_EACH (struct function_use, use, &state->uses.all, in_all) {
+        if (!has_uses && use->clock.idle_ns >= USE_HOUR_NS) {
+            (void)use_clock_set_state(&use->clock, USE_ACKNOWLEDGED);
+            use->clock.left_ns = 0;
+        }
+    }
 }

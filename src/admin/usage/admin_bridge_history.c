@@ -201,9 +201,10 @@ list_link(void *state)
     struct listing *listing = state;
     const struct admin_bridge *admin = listing->stream.admin;
     struct json_writer *writer = &listing->answer.writer;
-    if (listing->seen >= listing->offset + listing->limit ||
-        !admin_bridge_seek_link(admin, &listing->link)) {
-        return admin_stream_end_list(&listing->stream, json_object());
+    bool has_next = admin_bridge_seek_link(admin, &listing->link);
+    if (listing->seen >= listing->offset + listing->limit || !has_next) {
+        return admin_stream_end_list(&listing->stream,
+            json_pack("{s:b}", "more", has_next && listing->only == ADMIN_ANY_LINK));
     }
     uint32_t link = listing->link++;
     if ((listing->only == ADMIN_ANY_LINK || session_id_link(listing->only) == link) &&

@@ -252,6 +252,9 @@ struct admin_event admin_event_of_function(const struct rib_event *event);
 
 /* The events of one kind from new to old, without those of links that were removed. */
 struct admin_event admin_event_newest(const struct bridge *bridge, uint32_t kind);
+/* The oldest event of this kind and link, if earlier ones were dropped; else its number is 0. */
+struct bridge_event admin_event_after_drop(
+    const struct bridge *bridge, uint32_t kind, uint32_t session);
 struct admin_event admin_event_older(const struct bridge *bridge, const struct admin_event *event);
 
 #endif

@@ -62,3 +62,18 @@ admin_event_older(const struct bridge *bridge, const struct admin_event *event)
     return event->function != NULL ? view_function(bridge, rib_older_event(event->function))
                                    : view_other(bridge, bridge_older_event(event->other));
 }
+
+struct bridge_event
+admin_event_after_drop(const struct bridge *bridge, uint32_t kind, uint32_t session)
+{
+    if (kind >= RIB_EVENT_KIND_COUNT) {
+        const struct bridge_event *event = bridge_first_event_after_drop(
+            bridge, (enum bridge_event_kind)(kind - RIB_EVENT_KIND_COUNT), session);
+        return event == NULL ? (struct bridge_event){ .number = 0 } : *event;
+    }
+    const struct rib_event *event = session == SESSION_NONE
+                                        ? NULL
+                                        : rib_first_event_after_drop(bridge_rib(bridge),
+                                              (enum rib_event_kind)kind, session_id_link(session));
+    return event == NULL ? (struct bridge_event){ .number = 0 } : admin_event_of_function(event).is;
+}

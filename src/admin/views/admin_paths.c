@@ -40,18 +40,30 @@ admin_bridge_list_paths(
     return count;
 }
 
+static bool
+has_unseen(const struct rib *rib)
+{
+    size_t cursor = 0;
+    uint32_t seen = 0;
+    while (seen <= ATTRIBUTES_SEEN_MAX && rib_each_attributes(rib, &cursor) != NULL) {
+        seen++;
+    }
+    return seen > ATTRIBUTES_SEEN_MAX;
+}
+
 void
 admin_bridge_serve_paths(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
-    struct text_list paths[PATHS_MAX];
+    struct text_list paths[PATHS_MAX + 1];
     struct mem mem;
     json_t *list = json_array();
     mem_init(&mem, (size_t)1024 * 1024);
-    size_t count = admin_bridge_list_paths(admin, &mem, paths, PATHS_MAX);
-    for (size_t i = 0; i < count; i++) {
+    size_t count = admin_bridge_list_paths(admin, &mem, paths, PATHS_MAX + 1);
+    for (size_t i = 0; i < count && i < PATHS_MAX; i++) {
         (void)json_array_append_new(list, admin_texts(&paths[i]));
     }
     admin_reply_json(call->response,
-        json_pack("{s:o,s:o}", "federation", admin_text(admin->federation), "paths", list));
+        json_pack("{s:o,s:o,s:b}", "federation", admin_text(admin->federation), "paths", list,
+            "more", count > PATHS_MAX || has_unseen(bridge_rib(admin->bridge))));
 }

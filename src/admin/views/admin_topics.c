@@ -104,21 +104,28 @@ describe_link_total(const struct admin_link *link, enum policy_direction directi
 }
 
 static bool
-end_list(struct admin_link_stream *links, enum item_kind kind)
+end_list(struct admin_link_stream *links, enum item_kind kind, bool has_more)
 {
     const struct admin_bridge *admin = links->stream.admin;
     json_t *skipped = admin_list_skipped(bridge_member(admin->bridge), item_kind_key(kind));
-    return admin_stream_end_list(&links->stream, json_pack("{s:o}", "skipped", skipped));
+    return admin_stream_end_list(
+        &links->stream, json_pack("{s:o,s:b}", "skipped", skipped, "more", has_more));
 }
+
+struct topic_stream {
+    struct admin_link_stream links;
+    bool has_more;
+};
 
 static bool
 list_topics(void *state)
 {
-    struct admin_link_stream *links = state;
+    struct topic_stream *topics = state;
+    struct admin_link_stream *links = &topics->links;
     const struct admin_bridge *admin = links->stream.admin;
     uint32_t id = admin_bridge_each_session(admin, &links->session_cursor);
     if (id == SESSION_NONE) {
-        return end_list(links, ITEM_TOPIC);
+        return end_list(links, ITEM_TOPIC, topics->has_more);
     }
     const struct admin_link link = admin_session_read(admin, id, links->stream.now);
     if (!admin_topics_is_used(&link) || admin_bridge_is_unused(admin, id)) {
@@ -129,10 +136,11 @@ list_topics(void *state)
         bridge_link_view_name(bridge_link_view(&link.stats)));
     (void)json_object_update_new(json, admin_topics_describe(&link));
     EACH_DIRECTION (direction) {
+        json_t *recent = describe_recent(&link, direction, &links->stream.mem);
+        topics->has_more |= json_array_size(recent) == TOPICS_RECENT_MAX;
         (void)json_object_update_new(json_object_get(json, admin_bridge_direction(direction)),
             json_pack("{s:o,s:o,s:o}", "link_total", describe_link_total(&link, direction), "rules",
-                describe_rules(&link, direction), "topics",
-                describe_recent(&link, direction, &links->stream.mem)));
+                describe_rules(&link, direction), "topics", recent));
     }
     (void)json_object_set_new(
         json_object_get(json, "import"), "ways", admin_topics_describe_ways(&link));
@@ -143,7 +151,7 @@ list_topics(void *state)
 void
 admin_topics_serve(void *self, const struct admin_call *call)
 {
-    admin_stream_list(self, call, sizeof(struct admin_link_stream), list_topics, "links");
+    admin_stream_list(self, call, sizeof(struct topic_stream), list_topics, "links");
 }
 
 /* ---- /v1/services ---- */
@@ -155,13 +163,17 @@ struct service_stream {
     uint64_t limit;        /* for each session and direction */
     uint64_t listed;       /* of the present one */
     struct span link_name; /* during one step */
+    bool has_more;
 };
 
 static void
 add_service(void *owner, const struct service_entry *entry)
 {
     struct service_stream *services = owner;
-    services->listed++;
+    if (services->listed++ >= services->limit) {
+        services->has_more = true;
+        return;
+    }
     admin_stream_add(&services->links.stream,
         json_pack("{s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:I,s:o,s:o,s:s,s:s}", "link",
             admin_text(services->link_name), "direction",
@@ -182,7 +194,7 @@ list_services(void *state)
     uint32_t cursor = services->links.session_cursor;
     uint32_t id = admin_bridge_each_session(admin, &cursor);
     if (id == SESSION_NONE) {
-        return end_list(&services->links, ITEM_SERVICE);
+        return end_list(&services->links, ITEM_SERVICE, services->has_more);
     }
     const struct bridge_link_stats link = bridge_session_stats(admin->bridge, id);
     services->link_name = link.name;
@@ -190,7 +202,7 @@ list_services(void *state)
     walk->owner = services;
     walk->visit = add_service;
     uint64_t left =
-        admin_bridge_includes(services->link, id) ? services->limit - services->listed : 0;
+        admin_bridge_includes(services->link, id) ? services->limit + 1 - services->listed : 0;
     if (left == 0 ||
         !bridge_walk_services(admin->bridge, walk, (uint32_t)min_u64(left, SERVICES_A_STEP))) {
         services->listed = 0;

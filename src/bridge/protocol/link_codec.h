@@ -170,14 +170,15 @@ struct link_announce {
 
 /* Why routes are withdrawn. A hub passes the origin's cause on. The values are on the wire. */
 enum link_loss {
-    LINK_LOSS_WITHDRAWN = 0, /* by the provider; or the cause is not known */
+    LINK_LOSS_WITHDRAWN = 0, /* by the provider */
     LINK_LOSS_NODE_GOODBYE,
     LINK_LOSS_NODE_DEAD,
     LINK_LOSS_TTL_EXPIRED,
     LINK_LOSS_POLICY,    /* a rule or limit of a bridge on the path */
     LINK_LOSS_LINK_DOWN, /* a link of the path is down, disabled or blocked */
+    LINK_LOSS_UNKNOWN,   /* a new table lacks the route */
 };
-#define LINK_LOSS_COUNT (LINK_LOSS_LINK_DOWN + 1)
+#define LINK_LOSS_COUNT (LINK_LOSS_UNKNOWN + 1)
 
 struct link_withdraw {
     uint64_t sequence;

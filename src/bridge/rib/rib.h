@@ -443,6 +443,9 @@ struct rib_event {
 /* From the newest to the oldest; NULL: there is none. */
 const struct rib_event *rib_newest_event(const struct rib *rib, enum rib_event_kind kind);
 const struct rib_event *rib_older_event(const struct rib_event *event);
+/* The link's oldest event of this kind, if earlier ones were dropped; else NULL. */
+const struct rib_event *rib_first_event_after_drop(
+    const struct rib *rib, enum rib_event_kind kind, uint32_t link);
 /* false: it is of a link that is gone, whose index another one has now. */
 bool rib_event_is_current(const struct rib *rib, const struct rib_event *event);
 /*

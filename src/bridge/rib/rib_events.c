@@ -230,6 +230,12 @@ rib_restore_event(struct rib *rib, const struct rib_event *event)
 
 /* Causes. */
 
+const struct rib_event *
+rib_first_event_after_drop(const struct rib *rib, enum rib_event_kind kind, uint32_t link)
+{
+    return fifo_first_after_drop(&rib->events[kind], link);
+}
+
 void
 rib_set_loss(struct rib *rib, struct rib_loss loss)
 {
@@ -248,6 +254,8 @@ rib_cause_of(enum prune_reason reason)
         return LINK_LOSS_NODE_DEAD;
     case PRUNE_TTL_EXPIRED:
         return LINK_LOSS_TTL_EXPIRED;
+    case PRUNE_UNKNOWN:
+        return LINK_LOSS_UNKNOWN;
     case PRUNE_LINK_DOWN:
     case PRUNE_STALE_TIMEOUT:
     case PRUNE_OPERATOR:

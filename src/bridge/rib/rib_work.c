@@ -61,7 +61,11 @@ walk_imports(struct rib *rib, struct rib_session *session, uint32_t budget)
                                        instant_between(hearing->stale_since, rib->mono)) {
             rib_note_lifetime(rib, import);
         } else if (import->epoch < hearing->drop_before) {
+            /* No withdrawal has brought a cause. */
+            const struct rib_loss outer = rib->loss;
+            rib->loss = (struct rib_loss){ .cause = LINK_LOSS_UNKNOWN };
             rib_drop_import(rib, import, hearing->drop_reason);
+            rib->loss = outer;
         }
         done++;
     }

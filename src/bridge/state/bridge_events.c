@@ -24,6 +24,12 @@ bridge_events_destroy(struct bridge *bridge)
     }
 }
 
+static uint32_t
+owner_of(uint32_t session)
+{
+    return session == SESSION_NONE ? 0 : session_id_link(session) + 1;
+}
+
 /* Without memory it is not kept; its number shows that there was one. */
 static void
 note(struct bridge *bridge, const struct bridge_event *event, struct wall now)
@@ -31,7 +37,7 @@ note(struct bridge *bridge, const struct bridge_event *event, struct wall now)
     struct fifo *events = &bridge->events.kept[event->kind];
     uint64_t number = rib_take_event_number(bridge->rib);
     size_t size = event->text.size + event->function.size + event->rule.size + event->hop.size;
-    uint32_t owner = event->session == SESSION_NONE ? 0 : session_id_link(event->session) + 1;
+    uint32_t owner = owner_of(event->session);
     if (events->count == BRIDGE_EVENTS_MAX) {
         fifo_pop(events, owner);
     }
@@ -54,6 +60,13 @@ const struct bridge_event *
 bridge_newest_event(const struct bridge *bridge, enum bridge_event_kind kind)
 {
     return fifo_newest(&bridge->events.kept[kind]);
+}
+
+const struct bridge_event *
+bridge_first_event_after_drop(
+    const struct bridge *bridge, enum bridge_event_kind kind, uint32_t session)
+{
+    return fifo_first_after_drop(&bridge->events.kept[kind], owner_of(session));
 }
 
 const struct bridge_event *

@@ -87,6 +87,9 @@ struct session;
 const struct bridge_event *bridge_newest_event(
     const struct bridge *bridge, enum bridge_event_kind kind);
 const struct bridge_event *bridge_older_event(const struct bridge_event *event);
+/* As rib_first_event_after_drop(). SESSION_NONE: of the events without a link. */
+const struct bridge_event *bridge_first_event_after_drop(
+    const struct bridge *bridge, enum bridge_event_kind kind, uint32_t session);
 
 /* The host has ended a change of policies: `outcome` is a literal. Between two steps, or in one. */
 void bridge_note_reload(

@@ -38,6 +38,8 @@ prune_reason_name(enum prune_reason reason)
         return "stale_timeout";
     case PRUNE_OPERATOR:
         return "operator";
+    case PRUNE_UNKNOWN:
+        break;
     }
     return "unknown";
 }

@@ -26,9 +26,10 @@ enum prune_reason {
     PRUNE_SUPERSEDED,           /* a better one took its place; it is still known */
     PRUNE_STALE_TIMEOUT,        /* kept over a restart of the far side, and it did not come back */
     PRUNE_OPERATOR,             /* an operator's command or a new configuration */
+    PRUNE_UNKNOWN,              /* it went while nobody could tell us why; only in the record */
 };
 
-#define PRUNE_REASON_COUNT (PRUNE_OPERATOR + 1)
+#define PRUNE_REASON_COUNT (PRUNE_UNKNOWN + 1)
 
 const char *prune_reason_name(enum prune_reason reason);
 

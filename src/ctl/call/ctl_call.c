@@ -190,7 +190,7 @@ show_trace(struct ctl *ctl, void *owner)
     return found ? APP_OK
                  : ctl_fail(ctl,
                        "the bridge knows no trace %s: the call did not go over one of its "
-                       "links; %s",
+                       "links, or too long ago; %s",
                        trace_id,
                        ctl->all ? "no sibling knows it either"
                                 : "ask the other bridges of the cluster with --all");

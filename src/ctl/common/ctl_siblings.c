@@ -184,6 +184,9 @@ ctl_siblings_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), vo
             if (!ctl->json) {
                 ctl_print_line("%s cannot be asked: %s", ctl_text(bridge, "bridge"),
                     ctl_text(bridge, "error"));
+            } else if (ctl->lines) {
+                ctl_warn(ctl, "%s cannot be asked: %s", ctl_text(bridge, "bridge"),
+                    ctl_text(bridge, "error"));
             }
         }
     }

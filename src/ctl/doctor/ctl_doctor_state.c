@@ -66,8 +66,7 @@ look_at_database(struct doctor *doctor)
 {
     struct state_db db = { .directory = doctor->config->state_dir };
     if (state_db_exists(&db) && !state_db_open_snapshot(&db)) {
-        bool is_unusable = strstr(db.fault.text, " is damaged") != NULL ||
-                           strstr(db.fault.text, "needs a newer") != NULL;
+        bool is_unusable = db.is_damaged || db.is_newer;
         doctor_find(doctor, is_unusable ? DOCTOR_FAULT : DOCTOR_SKIPPED,
             "see docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready", "%s", db.fault.text);
     }

@@ -23,7 +23,7 @@ ctl_policy_calls_fetch(
     all.bridges = json_array_size(bridges) > 1 ? bridges : NULL;
     calls->usage = ctl_records_get(&all, "/v1/usage", &query);
     calls->rows = ctl_at(calls->usage, "functions");
-    calls->incomplete = ctl_records_gaps(calls->usage);
+    calls->incomplete = ctl_incomplete(calls->usage, CTL_USAGE_MORE);
     CTL_EACH (bridge, all.bridges) {
         if (ctl_at(bridge, "error") != NULL) {
             (void)json_array_append_new(

@@ -64,6 +64,9 @@ show(struct ctl *ctl, void *owner)
     } else {
         (void)puts("no alert");
     }
+    if (ctl->json || ctl_option(ctl, "resolved") != NULL) {
+        ctl_print_incomplete(ctl, answer, "a bridge keeps only its last 200 resolved alerts");
+    }
     json_decref(answer);
     ctl_table_destroy(&table);
     return fires ? APP_DIFFERENT : APP_OK;

@@ -114,7 +114,8 @@ ctl_audit(struct ctl *ctl)
         warn_if_not_stored(ctl);
     }
     if (!query.has_word) {
-        return ctl_present(ctl, answer, "records", print_records);
+        return ctl_present_part(ctl, answer, "records", print_records,
+            "earlier records are left out; see --limit and --before");
     }
     int code = json_is_null(ctl_at(answer, "problem")) ? APP_OK : APP_DIFFERENT;
     return ctl_present(ctl, answer, NULL, print_verdict) == APP_OK ? code : APP_FAILED;

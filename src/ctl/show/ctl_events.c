@@ -315,11 +315,10 @@ show(struct ctl *ctl, void *limit)
         drop_copies(ctl_at(answer, "events"));
         sort_by_time(ctl_at(answer, "events"));
     }
-    if (has_period(ctl) && json_array_size(ctl_at(answer, "events")) >= LIMIT_MAX) {
-        ctl_warn(ctl, "these are only the last %u events; ask for a shorter period", LIMIT_MAX);
-    }
-    return ctl_present(
-        ctl, answer, "events", ctl_option(ctl, "kind") == NULL ? print_folded : print_events);
+    return ctl_present_part(ctl, answer, "events",
+        ctl_option(ctl, "kind") == NULL ? print_folded : print_events,
+        has_period(ctl) ? "earlier events are left out; ask for a shorter period"
+                        : "earlier events are left out; see --limit");
 }
 
 /* Ends when the bridge does not answer. */
@@ -330,6 +329,11 @@ watch(struct ctl *ctl, uint64_t limit)
     ctl->lines = ctl->json;
     for (json_t *answer; (answer = ask(ctl, after, limit)) != NULL;) {
         json_int_t last = ctl_integer(answer, "last");
+        /* The first answer is only the lead-in. */
+        if (after > 0) {
+            ctl_print_incomplete(
+                ctl, answer, "events came too fast, and some may be left out here");
+        }
         (void)ctl_present(ctl, answer, "events", print_events);
         (void)fflush(stdout);
         limit = LIMIT_MAX;

@@ -156,11 +156,6 @@ print_table(const json_t *answer)
     }
     ctl_table_print(&table, stdout);
     free(sorted);
-    json_int_t hidden = ctl_integer(answer, "total") - (json_int_t)listed;
-    if (hidden > 0) {
-        (void)printf(
-            "... and %" JSON_INTEGER_FORMAT " more; see --link, --side and --limit\n", hidden);
-    }
     ctl_table_destroy(&table);
     ctl_print_skipped(answer);
 }
@@ -174,7 +169,17 @@ show(struct ctl *ctl, void *owner)
         { "search", ctl_option(ctl, "search") } };
     json_t *answer = ctl_get_query(
         ctl, "/v1/functions", arguments, COUNT_OF(arguments), 1024, "the options are too long");
-    return ctl_present(ctl, answer, "functions", print_table);
+    json_int_t hidden =
+        ctl_integer(answer, "total") - (json_int_t)json_array_size(ctl_at(answer, "functions"));
+    /* With --all, "total" is that of the first bridge. */
+    const struct ctl_cell more =
+        ctl->all
+            ? ctl_cell("more are left out; see --link, --side and --limit")
+            : ctl_cell("%" JSON_INTEGER_FORMAT " more; see --link, --side and --limit", hidden);
+    if (hidden > 0) {
+        (void)json_object_set_new(answer, "more", json_true());
+    }
+    return ctl_present_part(ctl, answer, "functions", print_table, more.text);
 }
 
 int

@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "ctl/show/ctl_figures.h"
+#include "ctl/show/ctl_records.h"
 
 struct ctl_cell
 ctl_ledger_percent(const json_t *object, const char *path)
@@ -81,15 +82,6 @@ print_ledger(const json_t *answer)
     if (print_errors(answer) > 0 && !ctl_flag(answer, "has_messages")) {
         ctl_print_line("messages need a token, and error_messages: true in bridge.yaml");
     }
-    if (ctl_flag(answer, "more")) {
-        ctl_print_line("incomplete: the functions with the fewest calls are left out; see --limit");
-    }
-    CTL_EACH (bridge, ctl_at(answer, "bridges")) {
-        if (ctl_at(bridge, "error") != NULL) {
-            ctl_print_line("incomplete: %s cannot be asked: %s", ctl_text(bridge, "bridge"),
-                ctl_text(bridge, "error"));
-        }
-    }
 }
 
 /* Give lost functions the state `gone`. Their calls fail at the callers, so their figures look well. */
@@ -125,10 +117,16 @@ ctl_ledger_show(const struct ctl *ctl, const char *link, const char *limit)
     if (answer != NULL && !ctl->json) {
         mark_gone(ctl, ctl_at(answer, "functions"));
     }
+    int code = ctl_present_part(
+        ctl, json_incref(answer), "functions", print_ledger, CTL_USAGE_MORE "; see --limit");
     bool is_whole = true;
     CTL_EACH (bridge, ctl_at(answer, "bridges")) {
-        is_whole = is_whole && ctl_at(bridge, "error") == NULL;
+        if (ctl_at(bridge, "error") != NULL) {
+            is_whole = false;
+            ctl_say_incomplete(ctl, "%s cannot be asked: %s", ctl_text(bridge, "bridge"),
+                ctl_text(bridge, "error"));
+        }
     }
-    int code = ctl_present(ctl, answer, "functions", print_ledger);
+    json_decref(answer);
     return code == APP_OK && !is_whole ? APP_DIFFERENT : code;
 }

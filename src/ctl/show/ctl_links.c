@@ -358,12 +358,16 @@ show_stability(const struct ctl *ctl, json_t *links)
     asking.bridges = NULL;
     json_t *report = ctl_stability_get(&asking, arguments, COUNT_OF(arguments));
     warn_of_unrecorded(ctl, report);
+    const char *more = is_report ? "earlier outages count, but are not listed" : NULL;
     if (is_report && (report == NULL || ctl->lines)) {
         json_decref(links);
-        return ctl_present(ctl, report, "links", ctl_stability_print);
+        return ctl_present_part(ctl, report, "links", ctl_stability_print, more);
     }
-    (void)json_object_set_new(links, "stability", report == NULL ? json_null() : report);
-    return ctl_present(ctl, links, "links", is_report ? print_report : print_stability);
+    (void)json_object_set(links, "stability", report == NULL ? json_null() : report);
+    int code = ctl_present(ctl, links, "links", is_report ? print_report : print_stability);
+    ctl_print_incomplete(ctl, report, more);
+    json_decref(report);
+    return code;
 }
 
 static int

@@ -2,8 +2,6 @@
 /* ctl_records.c - options become query arguments of the same names. */
 #include "ctl/show/ctl_records.h"
 
-#define GAPS_SHOWN_MAX 10u
-
 static int
 check_word(void *owner, const struct options *line)
 {
@@ -47,28 +45,6 @@ ctl_records_get(const struct ctl *ctl, const char *path, const struct ctl_record
         return NULL;
     }
     return answer;
-}
-
-json_t *
-ctl_records_gaps(const json_t *usage)
-{
-    const json_t *gaps = ctl_at(usage, "gaps");
-    json_t *lines = json_array();
-    for (size_t i = 0; i < json_array_size(gaps) && i < GAPS_SHOWN_MAX; i++) {
-        const json_t *gap = json_array_get(gaps, i);
-        (void)json_array_append_new(lines,
-            json_sprintf("no record%s%s from %s to %s", ctl_at(gap, "bridge") == NULL ? "" : " of ",
-                ctl_text(gap, "bridge"), ctl_text(gap, "from"), ctl_text(gap, "until")));
-    }
-    if (json_array_size(gaps) > GAPS_SHOWN_MAX) {
-        (void)json_array_append_new(lines, json_sprintf("%zu more gaps; see mpregctl -o json usage",
-                                               json_array_size(gaps) - GAPS_SHOWN_MAX));
-    }
-    if (ctl_flag(usage, "more")) {
-        (void)json_array_append_new(
-            lines, json_string("the functions with the fewest calls are left out"));
-    }
-    return lines;
 }
 
 void

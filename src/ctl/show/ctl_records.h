@@ -26,8 +26,8 @@ MUST_CHECK bool ctl_records_read(struct ctl *ctl, struct ctl_records_query *quer
 MUST_CHECK json_t *ctl_records_get(
     const struct ctl *ctl, const char *path, const struct ctl_records_query *query);
 
-/* Where an answer of /v1/usage is incomplete: an array of sentences. */
-json_t *ctl_records_gaps(const json_t *usage);
+/* What "more" means in an answer of /v1/usage or /v1/ledger. */
+#define CTL_USAGE_MORE "the functions with the fewest calls are left out"
 
 /* Each text of an array on a line of its own. */
 void ctl_records_print_lines(const char *prefix, const json_t *lines);

@@ -129,8 +129,8 @@ print_functions(const json_t *links, struct buf *rows)
     ctl_table_show_below(&table);
 }
 
-/* Add the outages of a function, or with NULL of the link. Returns the number of those that the bridge has left out. */
-static json_int_t
+/* Add the outages of a function, or with NULL of the link. */
+static void
 collect_outages(struct buf *rows, const json_t *link, const json_t *function)
 {
     const json_t *subject = function != NULL ? function : link;
@@ -141,19 +141,17 @@ collect_outages(struct buf *rows, const json_t *link, const json_t *function)
                           .function = function,
                           .outage = outage });
     }
-    return ctl_integer(subject, "outage_count") - (json_int_t)json_array_size(outages);
 }
 
 static void
 print_outages(const json_t *links, struct buf *rows)
 {
     struct ctl_table table;
-    json_int_t omitted = 0;
     buf_reset(rows);
     CTL_EACH (link, links) {
-        omitted += collect_outages(rows, link, NULL);
+        collect_outages(rows, link, NULL);
         CTL_EACH (function, ctl_at(link, "functions")) {
-            omitted += collect_outages(rows, link, function);
+            collect_outages(rows, link, function);
         }
     }
     CTL_TABLE(&table, "OUTAGE", "LENGTH", "LINK", "OF", "REASON", "PARTY");
@@ -169,11 +167,6 @@ print_outages(const json_t *links, struct buf *rows)
             ctl_text(outage, "reason"), ctl_text(outage, "party"));
     }
     ctl_table_show_below(&table);
-    if (omitted > 0) {
-        ctl_print_line("%" JSON_INTEGER_FORMAT
-                       " earlier outages count, but are not listed; ask for a shorter period",
-            omitted);
-    }
 }
 
 void

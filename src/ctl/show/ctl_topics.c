@@ -500,8 +500,9 @@ show(struct ctl *ctl, void *owner)
         if (lacks_transit) {
             (void)json_object_set_new(answer, "note", json_string(CTL_NO_TRANSIT_TEXT));
         }
-        code = ctl_present(ctl, answer, of_topics ? "links" : "services",
-            of_topics ? print_topics : print_services);
+        code = ctl_present_part(ctl, answer, of_topics ? "links" : "services",
+            of_topics ? print_topics : print_services,
+            of_topics ? "only the last 128 topics of each link and direction are listed" : NULL);
     }
     json_decref(all);
     return code;

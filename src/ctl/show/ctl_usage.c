@@ -67,7 +67,6 @@ print_usage(const json_t *answer, bool has_end)
         { "LOST", "lost", 0 }, { "UNCERTAIN", "uncertain", 0 }, { "RELEASED", "released", 0 },
         { 0 } };
     const json_t *topics = ctl_at(answer, "topics");
-    json_t *gaps = ctl_records_gaps(answer);
     struct ctl_table table;
     CTL_TABLE(&table, "BRIDGE", "LINK", "DIRECTION", "FUNCTION", "CALLS", "FAILED", "REFUSED",
         "ARGS", "RESULTS", "MEAN", "MAX", CTL_LATENCY_HEADS);
@@ -90,8 +89,6 @@ print_usage(const json_t *answer, bool has_end)
     }
     ctl_print_rows(topics, topic_columns, true);
     ctl_print_rows(ctl_at(answer, "streams"), stream_columns, true);
-    ctl_records_print_lines("incomplete: ", gaps);
-    json_decref(gaps);
 }
 
 static void
@@ -132,8 +129,8 @@ show(struct ctl *ctl, void *owner)
         json_array_size(ctl_at(answer, "functions")) == 0) {
         warn_of_unknown_link(ctl, query->link);
     }
-    return ctl_present(
-        ctl, answer, "functions", query->until == NULL ? print_until_now : print_period);
+    return ctl_present_part(ctl, answer, "functions",
+        query->until == NULL ? print_until_now : print_period, CTL_USAGE_MORE);
 }
 
 int

@@ -8,6 +8,8 @@
 
 #include "ctl/common/ctl_screen.h"
 
+#define GAPS_SHOWN_MAX 10u
+
 json_t *
 ctl_get_query(const struct ctl *ctl, const char *path, const char *const (*arguments)[2],
     size_t count, size_t size_max, const char *too_long)
@@ -45,6 +47,63 @@ ctl_present(
         ctl_print_answer(ctl, answer, list);
     }
     return APP_OK;
+}
+
+json_t *
+ctl_incomplete(const json_t *answer, const char *more)
+{
+    const json_t *gaps = ctl_at(answer, "gaps");
+    json_t *lines = json_array();
+    for (size_t i = 0; i < json_array_size(gaps) && i < GAPS_SHOWN_MAX; i++) {
+        const json_t *gap = json_array_get(gaps, i);
+        (void)json_array_append_new(
+            lines, json_sprintf("records%s%s are missing from %s to %s",
+                       ctl_at(gap, "bridge") == NULL ? "" : " of ", ctl_text(gap, "bridge"),
+                       ctl_text(gap, "from"), ctl_text(gap, "until")));
+    }
+    if (json_array_size(gaps) > GAPS_SHOWN_MAX) {
+        (void)json_array_append_new(lines,
+            json_sprintf("%zu more gaps; see -o json", json_array_size(gaps) - GAPS_SHOWN_MAX));
+    }
+    if (more != NULL && ctl_flag(answer, "more")) {
+        (void)json_array_append_new(lines, json_string(more));
+    }
+    return lines;
+}
+
+void
+ctl_say_incomplete(const struct ctl *ctl, const char *format, ...)
+{
+    char text[1024];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    if (!ctl->json) {
+        ctl_print_line("incomplete: %s", text);
+    } else if (ctl->lines) {
+        ctl_warn(ctl, "incomplete: %s", text);
+    }
+}
+
+void
+ctl_print_incomplete(const struct ctl *ctl, const json_t *answer, const char *more)
+{
+    json_t *lines = ctl_incomplete(answer, more);
+    CTL_EACH (line, lines) {
+        ctl_say_incomplete(ctl, "%s", json_string_value(line));
+    }
+    json_decref(lines);
+}
+
+int
+ctl_present_part(const struct ctl *ctl, json_t *answer, const char *list,
+    void (*print)(const json_t *answer), const char *more)
+{
+    int code = ctl_present(ctl, json_incref(answer), list, print);
+    ctl_print_incomplete(ctl, answer, more);
+    json_decref(answer);
+    return code;
 }
 
 struct ctl_cell

@@ -15,6 +15,17 @@ MUST_CHECK json_t *ctl_get_query(const struct ctl *ctl, const char *path,
 int ctl_present(
     const struct ctl *ctl, json_t *answer, const char *list, void (*print)(const json_t *answer));
 
+/* Where an answer is incomplete, by its "gaps" and "more": an array of sentences. `more` is that for the latter. */
+json_t *ctl_incomplete(const json_t *answer, const char *more);
+
+/* Print such a sentence: below a text, or on stderr with -o lines. JSON has members for it. */
+void ctl_say_incomplete(const struct ctl *ctl, const char *format, ...) PRINTF(2);
+void ctl_print_incomplete(const struct ctl *ctl, const json_t *answer, const char *more);
+
+/* ctl_present() and ctl_print_incomplete(). */
+int ctl_present_part(const struct ctl *ctl, json_t *answer, const char *list,
+    void (*print)(const json_t *answer), const char *more);
+
 struct ctl_cell {
     char text[96];
 };

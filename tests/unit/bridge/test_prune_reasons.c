@@ -249,7 +249,8 @@ static const struct production {
     { PRUNE_STALE_TIMEOUT, LINK, keep_it_over_a_cut_until_it_is_too_old },
     { PRUNE_OPERATOR, LINK, stop_the_bridge },
 };
-static_assert(COUNT_OF(productions) == PRUNE_REASON_COUNT, "each reason has its row");
+/* Only the stability record gives PRUNE_UNKNOWN; see test_recorder.c. */
+static_assert(COUNT_OF(productions) + 1 == PRUNE_REASON_COUNT, "each reason has its row");
 
 static uint64_t
 count_in_cluster(enum prune_reason reason)

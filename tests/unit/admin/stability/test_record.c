@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_record.c - the bounds of the record, wrong clocks, and items that are not valid. */
+#include "admin/stability/gaps.h"
 #include "admin/stability/record_codec.h"
 #include "admin/stability/report.h"
 #include "admin/stability/timeline.h"
@@ -92,9 +93,119 @@ TEST_LOOP(a_flapping_function_or_link_drops_only_its_own_past, 0, 2)
     ck_assert_uint_eq(sums_of("steady").prunes[PRUNE_NODE_DEAD], 1);
     const struct timeline_sums flapping = sums_of(name);
     ck_assert_uint_gt(flapping.outages, 1000);
-    ck_assert_int_eq(flapping.recorded_ms, 2 * flapping.down_ms + 1000);
+    ck_assert_int_eq(flapping.recorded_ms, 2 * flapping.down_ms + (_i == 0 ? 1000 : 4000));
     ck_assert_uint_eq(record->dropped, 0);
     assert_within_size();
+}
+
+static void
+flap(const char *name, int times)
+{
+    for (int i = 0; i < times; i++) {
+        note(name, GONE);
+        note(name, UP);
+    }
+}
+
+static bool
+is_empty(struct window window)
+{
+    return window.since_ms >= window.until_ms;
+}
+
+/* `hides`: a key that the sender does not know. */
+struct copying {
+    struct record *into;
+    const char *hides;
+};
+
+static void
+copy_item(void *owner, uint64_t id, struct span text)
+{
+    const struct copying *copying = owner;
+    struct record_subject *merged;
+    json_t *item = admin_parse(text);
+    (void)id;
+    (void)json_object_del(item, copying->hides);
+    ck_assert(record_merge_item(copying->into, item, &merged));
+    json_decref(item);
+}
+
+/* Go on with a record that has only the items of the present one. */
+static void
+restart(const char *hides)
+{
+    struct copying copying = { record_create(SPAN("us-1"), SIZE, record->hash_key), hides };
+    (void)record_encode_changes(record, 0, SIZE_MAX, copy_item, &copying);
+    record_free(record);
+    record = copying.into;
+    advance(0, 0);
+}
+
+TEST_LOOP(totals_stay_exact_when_marks_are_dropped, 0, 2)
+{
+    note("flaps", UP);
+    flap("flaps", 20000);
+    if (_i == 1) {
+        restart("");
+    }
+    const struct timeline_sums sums = sums_of("flaps");
+    ck_assert_uint_gt(sums.folded_outages, 17000);
+    ck_assert_uint_eq(sums.prunes[PRUNE_NODE_DEAD], 20000);
+    ck_assert_uint_eq(sums.returns, 20000);
+    ck_assert_uint_eq(sums.outages, 20000);
+    ck_assert_int_eq(sums.down_ms, 20000 * 1000);
+    ck_assert_int_eq(sums.recorded_ms, 40001 * 1000);
+    ck_assert(is_empty(sums.gap));
+    const struct window late = { START_MS + 60000, INT64_MAX };
+    ck_assert(window_has(timeline_sum(record, subject("eu", "flaps"), late).gap, late.since_ms));
+    assert_within_size();
+}
+
+TEST(each_month_keeps_its_totals_and_an_outage_of_both_counts_once)
+{
+    const int64_t january_ms = START_MS + 31 * RECORD_DAY_MS;
+    const int64_t wait_ms = january_ms - record->now_ms - 1500;
+    record_merge_run(record, (struct record_run){ .since_ms = record->run_since_ms,
+                                 .until_ms = january_ms - 1500,
+                                 .witness = record->self });
+    advance(wait_ms, wait_ms);
+    note("steady", UP);
+    flap("steady", 5000);
+    const struct record_subject *function = subject("eu", "steady");
+    const struct timeline_sums december =
+        timeline_sum(record, function, (struct window){ START_MS, january_ms });
+    const struct timeline_sums january =
+        timeline_sum(record, function, (struct window){ january_ms, INT64_MAX });
+    ck_assert_uint_eq(function->fold_count, 2);
+    ck_assert(is_empty(december.gap) && is_empty(january.gap));
+    ck_assert_uint_eq(december.prunes[PRUNE_NODE_DEAD], 2);
+    ck_assert_int_eq(december.down_ms, 1500);
+    ck_assert_uint_eq(january.prunes[PRUNE_NODE_DEAD], 4999);
+    ck_assert_uint_eq(january.outages, 5000);
+    ck_assert_uint_eq(sums_of("steady").outages, 5001);
+}
+
+TEST(marks_that_were_dropped_without_their_sums_are_a_gap)
+{
+    flap("steady", 5000);
+    restart("folds");
+    const struct timeline_sums sums = sums_of("steady");
+    ck_assert_uint_lt(sums.prunes[PRUNE_NODE_DEAD], 5000);
+    ck_assert(window_has(sums.gap, START_MS));
+}
+
+TEST(gaps_are_joined_and_cut_to_the_period)
+{
+    struct gaps gaps = { .asked = { 105, 100000 } };
+    for (int64_t i = 1; i <= 40; i++) {
+        gaps_add(&gaps, (struct window){ 100 * i, 100 * i + 10 });
+    }
+    ck_assert_uint_eq(gaps.count, GAPS_LISTED_MAX);
+    ck_assert_int_eq(gaps.list[0].since_ms, 105);
+    gaps_add(&gaps, (struct window){ 0, 4005 });
+    ck_assert_uint_eq(gaps.count, 1);
+    ck_assert_int_eq(gaps.list[0].until_ms, 4010);
 }
 
 TEST(a_link_with_too_many_functions_leaves_capacity_for_others)
@@ -106,6 +217,8 @@ TEST(a_link_with_too_many_functions_leaves_capacity_for_others)
     }
     ck_assert_uint_gt(record->dropped, 0);
     ck_assert_ptr_nonnull(subject("eu", "new"));
+    ck_assert(window_has(subject("ap", "")->lost, record->now_ms));
+    ck_assert(is_empty(sums_of("").gap));
     assert_within_size();
 }
 
@@ -121,6 +234,7 @@ TEST(names_that_come_and_go_do_not_displace_a_lost_function_in_use)
         list_clear(&record->unreported);
     }
     ck_assert_uint_eq(sums_of("steady").prunes[PRUNE_NODE_DEAD], 2);
+    ck_assert(!is_empty(sums_of("").gap));
     assert_within_size();
 }
 

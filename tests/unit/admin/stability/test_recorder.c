@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_recorder.c - what us records of a function that it reaches in ap through two hubs. */
+#include "admin/stability/arrivals.h"
 #include "admin/stability/recorder.h"
 
 #include "admin/federation/record_exchange.h"
@@ -244,6 +245,42 @@ TEST(a_version_that_goes_is_pruned_while_its_name_stays_up)
     ck_assert_uint_eq(count_prunes(), 1);
     ck_assert(timeline_find_outage(record, import_over("hub", "1.0.0"), &outage));
     ck_assert(!timeline_find_outage(record, import_over("hub", ""), &outage));
+}
+
+/* The engine's routes are younger than the version, as after a restart. */
+TEST(a_versions_age_counts_from_its_stored_arrival)
+{
+    struct period outage;
+    const int64_t arrived_ms = arrivals_find(import_over("hub", ""), SPAN("1.0.0"));
+    rig_peer_offer(&rig, nodes[AP], two);
+    live(2);
+    recorder_stop(&recorder);
+    disable_here();
+    command(US, TO_SPARE, LINK_VERB_ENABLE);
+    command(US, TO_HUB, LINK_VERB_ENABLE);
+    recorder_start(&recorder, record, bridge_at(US), rig.now);
+    live(20);
+    withdraw();
+    live(2);
+    ck_assert(timeline_find_outage(record, import_over("hub", "1.0.0"), &outage));
+    ck_assert_int_eq(outage.pruned_ms - outage.held_ms, arrived_ms);
+    ck_assert_int_ge(outage.held_ms, 34000);
+    ck_assert_int_eq(arrivals_find(import_over("hub", ""), SPAN("1.0.0")), INT64_MAX);
+}
+
+TEST(a_hub_passes_on_that_it_has_missed_the_cause_of_a_loss)
+{
+    struct period outage;
+    command(US, TO_SPARE, LINK_VERB_DISABLE);
+    live(20);
+    bridge_at(HUB)->config.live.stale_time_ns = 60 * SEC_NS;
+    cut(AP, HUB);
+    kill_node();
+    live(2);
+    rig.bridges[HUB].unreachable = false;
+    live(30);
+    ck_assert(timeline_find_outage(record, import_over("hub", ""), &outage));
+    ck_assert_str_eq(record_reason_name(outage.state.reason), "unknown");
 }
 
 static const struct {

@@ -11,7 +11,7 @@ TEST(names_are_those_of_the_closed_list_in_its_order)
     static const char *const names[] = { "ttl_expired", "withdrawn", "link_down", "node_goodbye",
         "node_dead", "policy_rejected", "limit_exceeded", "damped", "loop", "isolation",
         "function_id_conflict", "version_conflict", "invalid", "superseded", "stale_timeout",
-        "operator" };
+        "operator", "unknown" };
     ck_assert_uint_eq(COUNT_OF(names), PRUNE_REASON_COUNT);
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         ck_assert_str_eq(prune_reason_name((enum prune_reason)i), names[i]);
