@@ -4556,6 +4556,7 @@ components:
       properties:
         function: {type: [string, "null"], description: the function's name}
         state: {type: [string, "null"], enum: [usual, failing, slow, recovered, null], description: the worst state on any sibling}
+        gone: {type: boolean, description: "whether it is [pruned](../tasks/stability.md#pruning) now, or a version that callers miss is"}
         since: {type: [string, "null"], format: date-time, description: when that began}
         rule: {type: [string, "null"], description: the alert rule whose limit it misses}
         usual:

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ledger_route.c - /v1/ledger: asks each sibling for its part, and answers with the sum. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "admin/ledger/ledger_merge.h"
+#include "admin/stability/report.h"
 #include "admin/store/admin_state_parts.h"
 #include "config/config_common.h"
 
@@ -90,6 +92,97 @@ take_answer(struct gathering *gathering, struct asked_sibling *sibling)
     json_decref(part);
 }
 
+/* Whether a bridge has pruned the function, and no running one holds it now. Retiring it changes nothing here. */
+static bool
+is_pruned_now(const struct record *record, const struct record_subject *subject)
+{
+    const uint64_t running = record->live | UINT64_C(1) << record->self;
+    uint64_t seen = 0; /* the witnesses whose last mark was read */
+    bool is_pruned = false;
+    for (uint32_t i = subject->mark_count; i-- > 0;) {
+        const struct record_state state = subject->marks[i].state;
+        const uint64_t witness = UINT64_C(1) << subject->marks[i].witness;
+        if (state.reason == RECORD_RETIRED || (seen & witness) != 0) {
+            continue;
+        }
+        if (record_state_is_held(state) && (running & witness) != 0) {
+            return false;
+        }
+        seen |= witness;
+        is_pruned = is_pruned || state.is_gone;
+    }
+    return is_pruned;
+}
+
+/* What the record has of a row's function. An export can have had several names on its link. */
+enum { SEEN_HELD = 1, SEEN_GONE = 2, SEEN_VERSION_MISSED = 4 };
+
+static uint8_t
+judge_subject(struct record *record, const struct record_subject *subject)
+{
+    const struct window now = { record->now_ms - 1, record->now_ms };
+    struct period outage;
+    bool is_gone = is_pruned_now(record, subject);
+    if (subject->key.version.size == 0) {
+        return is_gone ? SEEN_GONE : SEEN_HELD;
+    }
+    return is_gone && report_is_in_use(record, subject, now) &&
+                   timeline_find_outage(record, subject, &outage)
+               ? SEEN_VERSION_MISSED
+               : 0;
+}
+
+/* Add to `seen`, which has an item for each row, what the record has of the rows of this link. */
+static void
+judge_link(struct record *record, const struct record_link *link, const json_t *rows, uint8_t *seen)
+{
+    json_t *imports = json_object(); /* the index of each row, by its function */
+    json_t *exports = json_object();
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        const char *name = json_string_value(json_object_get(row, "link"));
+        const char *direction = json_string_value(json_object_get(row, "direction"));
+        if (name != NULL && direction != NULL &&
+            span_equal(session_name_link(span_from_text(name)), link->name)) {
+            (void)json_object_set_new(strcmp(direction, "import") == 0 ? imports : exports,
+                json_string_value(json_object_get(row, "function")), admin_u64(i));
+        }
+    }
+    const struct record_subject *subject = NULL;
+    uint64_t cursor = 0;
+    while (json_object_size(imports) + json_object_size(exports) > 0 &&
+           (subject = map_scan(&link->functions, &cursor)) != NULL) {
+        bool is_import = subject->key.kind == RECORD_IMPORT;
+        const struct span name = is_import ? subject->key.name : subject->source;
+        const json_t *index =
+            json_object_getn(is_import ? imports : exports, (const char *)name.data, name.size);
+        if (index != NULL) {
+            seen[json_integer_value(index)] |= judge_subject(record, subject);
+        }
+    }
+    json_decref(imports);
+    json_decref(exports);
+}
+
+/* Give each row `gone`. Calls of a function that is gone fail at their callers, so its figures look well. */
+static void
+mark_gone(struct record *record, const json_t *rows)
+{
+    uint8_t seen[ROWS_MAX] = { 0 };
+    CHECK(json_array_size(rows) <= ROWS_MAX);
+    if (record != NULL) {
+        LIST_EACH (const struct record_link, link, &record->links, in_all) {
+            if (!list_empty(&link->gone)) {
+                judge_link(record, link, rows, seen);
+            }
+        }
+    }
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        (void)json_object_set_new(json_array_get(rows, i), "gone",
+            json_boolean(seen[i] == SEEN_GONE || (seen[i] & SEEN_VERSION_MISSED) != 0));
+    }
+}
+
 static bool
 send_sum(struct http_stream *http, struct buf *body)
 {
@@ -110,6 +203,7 @@ send_sum(struct http_stream *http, struct buf *body)
     }
     json_t *answer = ledger_merge_finish(gathering->sum, gathering->request.limit);
     gathering->sum = NULL;
+    mark_gone(gathering->admin->record, json_object_get(answer, "functions"));
     (void)json_object_set(answer, "bridges", gathering->bridges);
     (void)json_object_set_new(
         answer, "has_messages", json_boolean(gathering->request.shows_messages));

@@ -24,8 +24,9 @@ ctl_ledger_deviates(const json_t *row)
 static void
 add_row(struct ctl_table *table, const json_t *row)
 {
+    bool is_gone = ctl_flag(row, "gone") && !ctl_ledger_deviates(row);
     CTL_ROW(table, ctl_text(row, "link"), ctl_text(row, "direction"), ctl_latency_subject(row),
-        ctl_text(row, "state"), ctl_count(row, "calls").text,
+        is_gone ? "gone" : ctl_text(row, "state"), ctl_count(row, "calls").text,
         ctl_ledger_percent(row, "success_ratio").text,
         ctl_ledger_percent(row, "usual.success_ratio").text,
         ctl_seconds(row, "latency.total.p50_seconds").text,
@@ -84,29 +85,6 @@ print_ledger(const json_t *answer)
     }
 }
 
-/* Give lost functions the state `gone`. Their calls fail at the callers, so their figures look well. */
-static void
-mark_gone(const struct ctl *ctl, const json_t *rows)
-{
-    struct ctl quiet = *ctl;
-    quiet.quiet = true;
-    json_t *answer = ctl_get(&quiet, "/v1/findings", NULL);
-    CTL_EACH (finding, ctl_at(answer, "findings")) {
-        if (!ctl_is(finding, "id", "function-lost") || ctl_is(finding, "function", "")) {
-            continue;
-        }
-        CTL_EACH (row, rows) {
-            if (ctl_is(row, "function", ctl_text(finding, "function")) &&
-                ctl_is(row, "direction", ctl_text(finding, "direction")) &&
-                ctl_is(row, "link", ctl_text(finding, "link")) && !ctl_ledger_deviates(row)) {
-                (void)json_object_set_new(
-                    json_array_get(rows, row_at), "state", json_string("gone"));
-            }
-        }
-    }
-    json_decref(answer);
-}
-
 int
 ctl_ledger_show(const struct ctl *ctl, const char *link, const char *limit)
 {
@@ -114,9 +92,6 @@ ctl_ledger_show(const struct ctl *ctl, const char *link, const char *limit)
         { "link", link } };
     json_t *answer = ctl_get_query(
         ctl, "/v1/ledger", arguments, COUNT_OF(arguments), 1024, "an option is too long");
-    if (answer != NULL && !ctl->json) {
-        mark_gone(ctl, ctl_at(answer, "functions"));
-    }
     int code = ctl_present_part(
         ctl, json_incref(answer), "functions", print_ledger, CTL_USAGE_MORE "; see --limit");
     bool is_whole = true;

@@ -43,13 +43,17 @@ length_of(const json_t *row, const char *key)
     return ctl_real(row, key) > 0 ? ctl_seconds(row, key) : (struct ctl_duration){ "" };
 }
 
+/* An export has a row for each name that it has had on the link, so that name tells its rows apart. */
 static struct reason
 name_of(const json_t *function)
 {
     struct reason name;
     const char *version = ctl_text(function, "version");
-    reason_set(
-        &name, "%s%s%s", ctl_text(function, "function"), version[0] == '\0' ? "" : " ", version);
+    const char *on_link = ctl_text(function, "link_function");
+    bool is_renamed =
+        ctl_is(function, "direction", "export") && !ctl_is(function, "function", on_link);
+    reason_set(&name, "%s%s%s%s%s", ctl_text(function, "function"), version[0] == '\0' ? "" : " ",
+        version, is_renamed ? " as " : "", is_renamed ? on_link : "");
     return name;
 }
 
