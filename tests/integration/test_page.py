@@ -172,8 +172,7 @@ class PageTest(SharedTest):
         self.show()
         self.browser.await_text("Availability")
         states = self.browser.run("""return import("/page/ledger.js").then(({ markUnreachable }) => markUnreachable(
-            [["well", "eu"], ["lost", "eu"], ["far", "ap"]].map(([name, federation]) => ({ function: name, federation, direction: "import", state: "usual" })),
-            [{ id: "function-lost", function: "lost", direction: "import", link: "eu" }],
+            [["well", "eu"], ["lost", "eu"], ["far", "ap"]].map(([name, federation]) => ({ function: name, federation, state: "usual", gone: name === "lost" })),
             [{ name: "eu", federation: "eu", state: "down" }, { name: "eu", federation: "eu", state: "up" }, { name: "ap", federation: "ap", state: "down" }],
           ).map((one) => `${one.function}: ${one.state}`))""")
         self.assertEqual(states, ["lost: gone", "far: cut off", "well: usual"])
@@ -303,7 +302,7 @@ class PageTest(SharedTest):
         self.show("usage", bridge)
         self.sign_in()
         self.click("7 days")
-        self.browser.await_text("The record has 1 gap")
+        self.browser.await_text("Incomplete: no record from")
         self.click("History")
         self.click("Audit")
         self.browser.await_text("link.disable")

@@ -64,6 +64,9 @@ export function strip(range, up, label) {
 /** @type {Record<string, string>} */
 const wordOf = { good: "up", part: "down for a part", bad: "down for most of it" };
 
+export const stripLegend = () => h("ul", { class: "legend bars" },
+  Object.entries({ ...wordOf, unknown: "not recorded" }).map(([tone, word]) => h("li", { class: `bar-${tone}` }, word)), h("li", { class: "zone" }, "times in UTC"));
+
 /** @param {Series[]} stack @param {number} slot */
 function sumAt(stack, slot) {
   return stack.reduce((sum, one) => sum + (one.values[slot] ?? 0), 0);

@@ -4,6 +4,8 @@
 /** @typedef {Record<string, string | number | boolean | null | undefined | ((event: any) => void)>} Attributes */
 
 const SVG = "http://www.w3.org/2000/svg";
+/** Where there is little room, a column with a longer text gets a line of its own. */
+const NARROW_LENGTH_MAX = 32;
 /** Properties that morph() carries over. */
 const HANDLERS = /** @type {const} */ (["onclick", "onsubmit", "onchange", "oninput", "onkeydown", "onblur", "onpointermove", "onpointerleave"]);
 
@@ -120,9 +122,14 @@ export function table(caption, heads, rows, empty) {
   if (rows.length === 0) {
     return h("p", { class: "empty" }, empty);
   }
-  for (const one of rows) {
-    [...one.cells].forEach((cell, index) => cell.setAttribute("data-head", heads[index] ?? ""));
-  }
+  heads.forEach((head, index) => {
+    const cells = rows.flatMap((one) => one.cells[index] ?? []);
+    const isWide = cells.some((cell) => cell.textContent.length > NARROW_LENGTH_MAX);
+    for (const cell of cells) {
+      cell.setAttribute("data-head", head);
+      cell.classList.toggle("wide", isWide);
+    }
+  });
   return h("table", {}, h("caption", {}, caption),
     h("thead", {}, h("tr", {}, heads.map((head) => h("th", { scope: "col" }, head)))),
     h("tbody", {}, rows));

@@ -1,19 +1,15 @@
 // federation.js - all bridges of the federation, and their answers.
 import { get } from "./api.js";
 
-/** A sibling that has just got stuck must not hold up the view for longer. */
-const WAIT_MS = 3000;
-
 /**
  * The bridges, each with its `answer` to this request, or an `error`.
  * @param {any[]} bridges of /v1/siblings, where this bridge is the first
- * @param {string} path @param {any} query @param {(path: string, query: any, signal?: AbortSignal) => Promise<any>} ask
+ * @param {string} path @param {any} query @param {(path: string, query: any) => Promise<any>} ask
  * @returns {Promise<any[]>}
  */
 export const askEach = (bridges, path, query, ask = get) => Promise.all(bridges.map(async ({ answer: _, ...one }, index) =>
   index === 0 ? { ...one, answer: await ask(path, query) } : one.error ? one
-    : ask(`/v1/siblings/${one.address}${path}`, query, AbortSignal.timeout(WAIT_MS))
-      .then((answer) => ({ ...one, answer }), (error) => ({ ...one, error: error.status ? error.message : "it does not answer in time" }))));
+    : ask(`/v1/siblings/${one.address}${path}`, query).then((answer) => ({ ...one, answer }), (error) => ({ ...one, error: error.message }))));
 
 /** /v1/siblings with the answers of askEach(). @param {string} path @param {Record<string, string | number>} query */
 export async function gather(path, query = {}) {

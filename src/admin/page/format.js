@@ -8,13 +8,14 @@ export function duration(seconds) {
   if (seconds < 0.9995) {
     return `${seconds < 0.0995 ? (seconds * 1000).toPrecision(2) : Math.round(seconds * 1000)} ms`;
   }
-  if (seconds < 60) {
-    return `${seconds < 9.95 ? seconds.toFixed(1) : Math.round(seconds)} s`;
+  const whole = Math.round(seconds);
+  if (whole < 60) {
+    return `${seconds < 9.95 ? seconds.toFixed(1) : whole} s`;
   }
-  const minutes = Math.floor(seconds / 60);
+  const minutes = Math.floor(whole / 60);
   const hours = Math.floor(minutes / 60);
   const days = Math.floor(hours / 24);
-  return minutes < 60 ? `${minutes} min` : hours < 48 ? `${hours} h ${minutes % 60} min` : `${days} d ${hours % 24} h`;
+  return minutes < 60 ? `${minutes} min${whole % 60 === 0 ? "" : ` ${whole % 60} s`}` : hours < 48 ? `${hours} h ${minutes % 60} min` : `${days} d ${hours % 24} h`;
 }
 
 /** @param {number | null | undefined} share 0 to 1; never rounded up to 100 */

@@ -1,28 +1,37 @@
 // function.js - one function of one partner: what its callers get, its errors, and its route and rule.
 import { get } from "./api.js";
 import { h, row, table } from "./dom.js";
+import { gather, itemsOf } from "./federation.js";
 import { banner, openFindings } from "./findings.js";
 import { count, duration, percent, time } from "./format.js";
-import { loadSlots, nameOf, partnerOf, toneOfRow } from "./ledger.js";
+import { loadSlots, markUnreachable, nameOf, partnerOf, toneOfRow } from "./ledger.js";
 import { badge, byRule, choices, isBesideChosen, linkTo, RANGES } from "./parts.js";
 import { functionStability, loadDetails } from "./stability.js";
 import { loadMarks, trafficCharts } from "./traffic.js";
 
 let range = "hour";
 
+/** @param {any} recorded a function of /v1/stability */
+const isPruned = ({ outages }) => outages.some((/** @type {any} */ outage) => outage.pruned_at && !outage.until);
+
 /** @param {string[]} names @param {any} status */
 export async function load([federation = "", direction = "", name = ""], status) {
   const side = direction === "export" ? "exported" : "imported";
-  const [ledger, found, { links }, findings, { bridges }] = await Promise.all([
+  const [ledger, found, { bridges }, findings] = await Promise.all([
     get("/v1/ledger", { federation, limit: 1000 }), name === "" ? { functions: [] } : get("/v1/functions", { search: name, side, limit: 1000 }),
-    get("/v1/links", { view: "partners" }), openFindings(), get("/v1/siblings")]);
-  const own = new Set(links.filter((/** @type {any} */ link) => link.federation === federation).map((/** @type {any} */ link) => link.name));
+    gather("/v1/links", { view: "partners" }), openFindings()]);
+  const links = itemsOf(bridges, "links").filter((link) => !link.spare);
+  const own = new Set(links.filter((link) => link.federation === federation).map((link) => link.name));
   const subject = { federation, direction, function: name || null };
   const [slots, marks, report] = await Promise.all([loadSlots(bridges, subject, range), loadMarks(bridges),
     name === "" ? { links: [] } : loadDetails({ function: name }, range)]);
+  const one = ledger.functions.find((/** @type {any} */ other) => other.direction === direction && (other.function ?? "") === name);
+  // A function that was not called in the last minutes has no row in the ledger.
+  const recorded = report.links.filter((link) => own.has(link.link)).flatMap((link) => link.functions)
+    .filter((other) => other.direction === direction && other.function === name && other.version === null);
+  const [{ state }] = markUnreachable([one ?? { federation, gone: recorded.length > 0 && recorded.every(isPruned) }], links);
   return {
-    subject, status, slots, marks, report, own, hasMessages: ledger.has_messages,
-    one: ledger.functions.find((/** @type {any} */ one) => one.direction === direction && (one.function ?? "") === name),
+    subject, one, state, status, slots, marks, report, own, hasMessages: ledger.has_messages,
     // The ledger has the name in our cluster, which for an export is the one before renaming.
     routes: found.functions.flatMap(byRule).filter((/** @type {any} */ route) => own.has(route.link.split("~")[0]) &&
       (side === "exported" ? route.source_name : route.name) === name),
@@ -52,8 +61,7 @@ const routeRow = (route) => row(`${route.link} ${route.name} ${route.function_id
   route.path.join(" → ") || "–", [h("code", {}, route.rule), route.offer && !isBesideChosen(route) && h("small", {}, route.offer.replaceAll("_", " "))]]);
 
 /** @param {any} data @param {import("./main.js").Page} page */
-export function draw({ subject, one, slots, marks, report, own, routes, findings, hasMessages, status }, page) {
-  const state = findings.some((/** @type {any} */ finding) => finding.id === "function-lost") ? "gone" : one?.state;
+export function draw({ subject, one, state, slots, marks, report, own, routes, findings, hasMessages, status }, page) {
   return [
     h("div", { class: "heading" },
       h("h2", { class: "title" }, `Function ${nameOf(subject)} `, h("span", {}, partnerOf(subject)), " ", state && badge(state, toneOfRow({ state }))),

@@ -1,7 +1,7 @@
 // functions.js - what passes over the links, what does not, and why: rule by rule.
 import { get } from "./api.js";
 import { h, row, table } from "./dom.js";
-import { explanation } from "./explanation.js";
+import { explanation, loadExplanation } from "./explanation.js";
 import { isBesideChosen, linkTo } from "./parts.js";
 
 const PAGE = 100;
@@ -11,40 +11,41 @@ const PATIENCE = 40;
 /** @type {Record<string, string>} */
 const sides = { exported: "exported", denied: "denied", imported: "imported", rejected: "rejected" };
 
-const wanted = { link: "", side: "", search: "" };
-/** @type {{ list: any[], next: string | null, asked: string }} */
-let found = { list: [], next: "", asked: "" };
-/** @type {{ key: string, answer: any } | null} */
-let open = null;
+/** `parts` counts how often the list was continued, and its start. */
+const wanted = { side: "", search: "", parts: 1 };
+/** The function whose rules are shown, by subjectOf(). */
+let open = "";
 
-const question = () => JSON.stringify(wanted);
-
-/** The next page that has something. */
-async function more() {
-  const asked = question();
-  const list = found.asked === asked ? found.list : [];
+/** The list in `wanted.parts` parts. Each part goes up to the next page that adds something. @param {string} link */
+async function loadList(link) {
+  const { side, search, parts } = wanted;
+  /** @type {any[]} */
+  const list = [];
   /** @type {string | null} */
-  let next = found.asked === asked ? found.next : "";
-  for (let tries = 0, before = byPartner(list).length; next !== null && byPartner(list).length === before && tries < PATIENCE; tries++) {
-    const answer = await get("/v1/functions", { ...wanted, after: next, limit: PAGE });
-    list.push(...answer.functions);
-    next = answer.next;
+  let next = "";
+  for (let part = 0; part < parts; part++) {
+    for (let tries = 0, before = byPartner(list).length; next !== null && byPartner(list).length === before && tries < PATIENCE; tries++) {
+      const answer = await get("/v1/functions", { link, side, search, after: next, limit: PAGE });
+      list.push(...answer.functions);
+      next = answer.next;
+    }
   }
-  if (question() === asked) {
-    found = { list, next, asked };
-  }
+  return { list: byPartner(list), isWhole: next === null };
 }
 
 /** @param {string[]} names */
-export async function load([link]) {
-  if (link !== undefined && link !== wanted.link) {
-    wanted.link = link;
-  }
-  if (found.asked !== question()) {
-    await more();
-  }
-  return { links: (await get("/v1/links", { view: "partners" })).links };
+export async function load([link = ""]) {
+  const [{ links }, { list, isWhole }] = await Promise.all([get("/v1/links", { view: "partners" }), loadList(link)]);
+  const opened = list.find((one) => subjectOf(one) === open);
+  const answer = opened && await loadExplanation({ kind: "function", name: opened.source_name ?? opened.name, link: opened.link, direction: directionOf(opened) });
+  return { link, links, list, isWhole, opened, answer };
 }
+
+/** @param {any} one */
+const directionOf = (one) => (one.side === "exported" || one.side === "denied" ? "export" : "import");
+
+/** What stays the same when a policy takes a function back or renames it. @param {any} one an item of byPartner() */
+const subjectOf = (one) => JSON.stringify([one.partner, directionOf(one), one.source_name ?? one.name, one.version]);
 
 /** @param {any} one */
 const keyOf = (one) => [one.link, one.side, one.name, one.function_id, one.version, one.source_name].join(" ");
@@ -63,13 +64,6 @@ function byPartner(list) {
     groups.set(key, { ...best, partner: link, bridges: (before?.bridges ?? 0) + Number(one.side === "imported" && !one.stale) });
   }
   return [...groups.values()];
-}
-
-/** @param {any} one */
-async function explain(one) {
-  const direction = one.side === "exported" || one.side === "denied" ? "export" : "import";
-  const answer = await get("/v1/policy/explain", { function: one.source_name ?? one.name, link: one.link, direction });
-  open = { key: keyOf(one), answer };
 }
 
 /** @param {any} one */
@@ -95,23 +89,19 @@ function whyOf(one) {
   return one.text ?? (one.reason ?? "").replaceAll("_", " ");
 }
 
-/** @param {any} one @param {import("./main.js").Page} page */
-function functionRows(one, page) {
+/** @param {any} one @param {any} answer its explanation, if that is shown @param {import("./main.js").Page} page */
+function functionRows(one, answer, page) {
   const key = keyOf(one);
-  const is_open = open?.key === key;
-  const name = h("button", { type: "button", class: "text", "aria-expanded": String(is_open), onclick: () => page.act(async () => {
-    if (is_open) {
-      open = null;
-    } else {
-      await explain(one);
-    }
-  }) }, one.name);
+  const name = h("button", { type: "button", class: "text", "aria-expanded": String(Boolean(answer)), onclick: () => {
+    open = answer ? "" : subjectOf(one);
+    page.refresh();
+  } }, one.name);
   const was = one.source_name !== undefined && one.source_name !== one.name && h("small", {}, `was ${one.source_name}`);
   const others = (one.other_rules ?? []).map((/** @type {any} */ other) => `other providers as ${other.name} by rule ${other.rule}`);
   const why = [whyOf(one), ...others, one.bridges > 1 && `${one.bridges} bridges`].filter(Boolean).join("; ");
   const rows = [row(key, [[name, was], linkTo(one.partner), sides[one.side], one.version, h("code", {}, one.rule ?? "–"), why])];
-  if (is_open) {
-    rows.push(h("tr", { "data-key": `why ${key}` }, h("td", { colspan: 6 }, explanation(open?.answer))));
+  if (answer) {
+    rows.push(h("tr", { "data-key": `why ${key}` }, h("td", { colspan: 6 }, explanation(answer))));
   }
   return rows;
 }
@@ -122,10 +112,10 @@ const select = (name, label, options, chosen, choose) => h("label", {}, label, h
   options.map(([value, text]) => h("option", { value, selected: value === chosen }, text))));
 
 /** @param {any} data @param {import("./main.js").Page} page */
-export function draw({ links }, page) {
-  /** @param {"link" | "side" | "search"} key */
+export function draw({ link, links, list, isWhole, opened, answer }, page) {
+  /** @param {"side" | "search"} key */
   const choose = (key) => (/** @type {string} */ value) => {
-    wanted[key] = value;
+    Object.assign(wanted, { [key]: value, parts: 1 });
     page.refresh();
   };
   return [
@@ -133,10 +123,11 @@ export function draw({ links }, page) {
     h("form", { class: "filters", onsubmit: (event) => event.preventDefault() },
       h("label", {}, "Name contains", h("input", { type: "search", name: "search", value: wanted.search, autocomplete: "off",
         onchange: (event) => choose("search")(event.target.value.trim()) })),
-      select("link", "Link", [["", "all"], ...links.map((/** @type {any} */ one) => [one.name, one.name])], wanted.link, choose("link")),
+      select("link", "Link", [["", "all"], ...links.map((/** @type {any} */ one) => [one.name, one.name])], link,
+        (name) => { location.hash = `#/functions/${encodeURIComponent(name)}`; }),
       select("side", "Side", [["", "all"], .../** @type {[string, string][]} */ (Object.entries(sides))], wanted.side, choose("side"))),
     table("Functions; choose a name to see the rules", ["Function", "Link", "Side", "Version", "Rule", "Why"],
-      byPartner(found.list).flatMap((one) => functionRows(one, page)), found.next === null ? "No function fits." : "None found so far."),
-    found.next !== null && h("p", {}, h("button", { type: "button", onclick: () => page.act(more) }, "More")),
+      list.flatMap((/** @type {any} */ one) => functionRows(one, one === opened && answer, page)), isWhole ? "No function fits." : "None found so far."),
+    !isWhole && h("p", {}, h("button", { type: "button", onclick: () => { wanted.parts++; page.refresh(); } }, "More")),
   ];
 }

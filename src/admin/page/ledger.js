@@ -16,14 +16,13 @@ export const toneOfRow = (one) => (["failing", "gone", "cut off"].includes(one.s
 
 /**
  * Calls of a function without a route fail at their callers, so its figures still look well. Such a row gets another state, and comes first.
- * @param {any[]} rows @param {any[]} findings @param {any[]} links of all bridges
+ * @param {any[]} rows @param {any[]} links of all bridges
  */
-export function markUnreachable(rows, findings, links) {
+export function markUnreachable(rows, links) {
   const marked = rows.map((one) => {
     const own = links.filter((link) => link.federation === one.federation);
-    const isGone = findings.some((finding) => finding.id === "function-lost" && finding.function === one.function
-      && finding.direction === one.direction && own.some((link) => link.name === finding.link));
-    const state = own.length > 0 && own.every((link) => link.state !== "up") ? "cut off" : isGone && "gone";
+    // As in the terminal, "failing" and "slow" stay in place of "gone".
+    const state = own.length > 0 && own.every((link) => link.state !== "up") ? "cut off" : one.gone && (["failing", "slow"].includes(one.state) ? one.state : "gone");
     return state ? { ...one, state, isUnreachable: true } : one;
   });
   return marked.sort((a, b) => Number(b.isUnreachable === true) - Number(a.isUnreachable === true));
@@ -57,7 +56,7 @@ function functionRow(one, slots) {
   return row(addressOfFunction(one), [
     [h("a", { href: addressOfFunction(one) }, nameOf(one)), " ", h("span", { class: "hint" }, partnerOf(one))],
     badge(one.state ?? "unknown", toneOfRow(one)),
-    withSpark(percent(one.success_ratio), spark("success", one.state === "failing" ? "bad" : "good", 1)),
+    withSpark(percent(one.success_ratio), spark("success", toneOfRow(one) === "bad" ? "bad" : "good", 1)),
     withSpark(rate(one.calls_per_second), spark("rate", "one")),
     duration(one.latency.total?.p50_seconds),
     withSpark(duration(one.latency.total?.p95_seconds), spark("latency", one.state === "slow" ? "part" : "one")),
@@ -66,7 +65,7 @@ function functionRow(one, slots) {
 
 /** @param {any} ledger @param {import("./traffic.js").Slot[][]} sparks @param {string} coverage @param {import("./dom.js").Child} more */
 export function functionTable(ledger, sparks, coverage, more) {
-  const element = table(["Functions ", h("span", {}, `${coverage}, the worst first`), ledger.more && more],
+  const element = table(["Functions ", h("span", {}, `that were called in the last minutes, ${coverage}, the worst first`), ledger.more && more],
     ["Function", "State", "Success", "Rate", "p50", "p95", "Last error"],
     ledger.functions.map((/** @type {any} */ one, /** @type {number} */ index) => functionRow(one, sparks[index] ?? [])),
     "No function was called over a link in the last minutes.");

@@ -2,9 +2,10 @@
 import { get, post, token } from "./api.js";
 import { chart, perSecond } from "./chart.js";
 import { h, row, table } from "./dom.js";
+import { eventList, loadFolded } from "./events.js";
 import { banner, openFindings } from "./findings.js";
 import { bitRate, count, duration, percent, rate } from "./format.js";
-import { addressOfRules, badge, bridgesOf, choices, eventTable, RANGES, remarks, stateOf } from "./parts.js";
+import { addressOfRules, badge, bridgesOf, choices, RANGES, remarks, stateOf } from "./parts.js";
 import { history } from "./past.js";
 import { linkStability, loadDetails } from "./stability.js";
 
@@ -28,13 +29,13 @@ export async function load([name = "", sibling = ""], status) {
   const prefix = await prefixOf(sibling);
   const [links, past, agreement, events, findings, records] = await Promise.all([
     get(`${prefix}/v1/links`, { view: "partners" }), history(range, name, prefix), get(`${prefix}/v1/links/${encodeURIComponent(name)}/agreement`),
-    get(`${prefix}/v1/events`, { link: name, limit: 20, fold: 1 }), openFindings(),
+    loadFolded(`${prefix}/v1/events`, { link: name, limit: 20 }), openFindings(),
     sibling ? { services: [] } : get("/v1/services", { link: name, limit: RECORDS_SHOWN }),
   ]);
   const link = links.links.find((/** @type {any} */ one) => one.name === name.split("~")[0]);
   // A link that only a sibling has reaches our record a little later, or never from before 0.8.0.
   const report = await loadDetails({ link: name }, past.range).catch((error) => (error.status === 404 ? { links: [] } : Promise.reject(error)));
-  return { link, past, report, agreement, events: events.events, records: records.services, status, sibling, findings: findings.filter((one) => one.link === link?.name) };
+  return { link, past, report, agreement, events, records: records.services, status, sibling, findings: findings.filter((one) => one.link === link?.name) };
 }
 
 /** @param {string} verb @param {any} link @param {import("./main.js").Page} page */
@@ -59,7 +60,7 @@ function actions(link, page) {
       : ["The partner is blocked on all bridges; the audit shows by whom. To end that: ", h("code", {}, `mpregctl link enable ${link.name} --all`)]);
   }
   const is_off = ["disabled", "drained", "held"].includes(link.state);
-  return token.get() === null ? h("p", { class: "hint" }, "Sign in with the admin token to drain, disable or enable this link.")
+  return !token.mayChange() ? h("p", { class: "hint" }, "Sign in with the admin token to drain, disable or enable this link.")
     : h("p", { class: "actions" }, (is_off ? ["enable"] : ["drain", "disable", "refresh"]).map((verb) => action(verb, link, page)));
 }
 
@@ -211,6 +212,6 @@ export function draw({ link, past, report, agreement, events, findings, records,
     !sibling && h("p", {}, h("a", { href: `#/functions/${encodeURIComponent(link.name)}` }, "Functions of this link"), " · ",
       h("a", { href: addressOfRules(link.name) }, "Its policy")),
     probes.length > 0 && table("Probes", ["Function", "State", "Result", "Took", "When"], probes, ""),
-    eventTable(events, "Nothing has happened on this link."),
+    eventList(events, "Nothing has happened on this link."),
   ];
 }

@@ -2,7 +2,7 @@
 import { h, row, table } from "./dom.js";
 import { bitRate, count, duration } from "./format.js";
 import { badge, bridgesOf, linkTo, needsAttention, stateOf } from "./parts.js";
-import { availabilityBar, flapsOf, prunesOf } from "./stability.js";
+import { availabilityBar, barNotes, flapsOf, prunesOf } from "./stability.js";
 import { slotsOf, sumOf } from "./traffic.js";
 
 const ROWS_MAX = 10;
@@ -49,6 +49,7 @@ export function linkTable(links, past, report, coverage, page) {
     table(["Links ", h("span", {}, `${coverage}, last ${duration((Date.parse(report.until) - Date.parse(report.since)) / 1000)}`), h("a", { href: "#/runbook/stability/docs/tasks/stability.md" }, "About stability and pruning")],
       ["Link", "State", "Availability", "Flaps", "Pruned", "Round trip", "Throughput", "Calls", "Exported", "Imported"],
       sorted.slice(0, showsAll ? undefined : ROWS_MAX).map((own) => linkRow(own, past, report)), ""),
+    barNotes(report),
     sorted.length > ROWS_MAX && h("button", { type: "button", onclick: () => { showsAll = !showsAll; page.refresh(); } },
       showsAll ? "Show fewer links" : `Show all ${sorted.length} links`),
   ];

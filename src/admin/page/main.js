@@ -1,5 +1,6 @@
 // main.js - the views, what is asked for them and when.
-import { get, Refused, token, Unreachable } from "./api.js";
+// A view keeps only the operator's question. Each round asks for its answer again, so that no view has a way of its own to go stale.
+import { get, Refused, signIn, token, Unreachable } from "./api.js";
 import * as audit from "./audit.js";
 import * as calls from "./calls.js";
 import * as certificates from "./certificates.js";
@@ -28,6 +29,9 @@ import { conditionOf, drawTab, headline, verdictBanner } from "./verdict.js";
 
 const EVERY_MS = 2000;
 const HIDDEN_EVERY_MS = 15000;
+
+/** The page is old when a round has taken this long. With the pause before the round, that is 7 s after a program has frozen. */
+const LATE_MS = 5000;
 
 const BRIDGE = ["mpreg-bridge"];
 const BOTH = ["mpreg-bridge", "mpreg-node"];
@@ -60,34 +64,47 @@ let round = 0;
 let shown = "";
 /** @type {any} */
 let status = null;
-let answeredAt = "";
-/** Why `status` is old, for the badge; empty if it is not. */
-let failure = "";
-/** The error of the last request. */
+let shownAt = "";
+/** Why the page is old; null if it is not. Only a whole round ends that. @type {Error | null} */
+let failure = null;
+/** The error of the operator's last action. It stays until the next one, or until another view is chosen. */
 let trouble = "";
 let signing = false;
+let nextRound = 0;
+/** The timer of LATE_MS; 0 between rounds. */
+let late = 0;
 
 /** @type {Page} */
 const page = { refresh, act };
 
+/** A broken escape stays as it is, and so names nothing. @param {string} part */
+function decode(part) {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
+}
+
 /** #/link/eu → ["link", "eu"] @param {any} program */
 function route(program) {
-  const [name = "", ...rest] = location.hash.startsWith("#/") ? location.hash.slice(2).split("/").map(decodeURIComponent) : [];
+  const [name = "", ...rest] = location.hash.startsWith("#/") ? location.hash.slice(2).split("/").map(decode) : [];
   const known = Object.hasOwn(views, name) ? views[name] : undefined;
   const first = program === "mpreg-node" ? "cluster" : "links";
   return known?.of.includes(program) ? { name, names: rest } : { name: first, names: [] };
 }
 
 /** @param {any} event */
-function signIn(event) {
+function submitToken(event) {
   event.preventDefault();
-  token.set(new FormData(event.target).get("token")?.toString() ?? "");
-  signing = false;
-  refresh();
+  act(async () => {
+    await signIn(String(new FormData(event.target).get("token")).trim());
+    signing = false;
+  });
 }
 
 function signForm() {
-  return h("form", { class: "filters", onsubmit: signIn },
+  return h("form", { class: "filters", onsubmit: submitToken },
     h("label", {}, "Admin token ", h("input", { type: "password", name: "token", required: true, autocomplete: "off" })),
     h("button", {}, "Sign in"));
 }
@@ -99,7 +116,7 @@ function signButton() {
       drawHeader();
       header.querySelector("input")?.focus();
     } }, "Sign in")
-    : h("button", { type: "button", onclick: () => { token.set(""); refresh(); } }, "Sign out");
+    : h("button", { type: "button", onclick: () => act(async () => token.forget()) }, token.mayChange() ? "Sign out" : "Sign out (read only)");
 }
 
 /** The tabs, and below them the views of the current one. A node has only one tab, so it gets only the views. @param {string} current */
@@ -117,17 +134,19 @@ function navigation(current) {
 
 /** The verdict, or why there is none. @param {string} name @param {string} tone */
 function banner(name, tone) {
-  if (failure === "no answer") {
-    return h("div", { role: "alert" }, headline("bad", `${name} does not answer`,
-      h("p", {}, "It is down, or this browser cannot reach it."), answeredAt && h("p", { class: "detail" }, `What is shown is from ${time(answeredAt)} UTC.`)));
+  if (failure === null) {
+    return status?.verdict?.count > 0 && verdictBanner(status.verdict, tone);
   }
-  return [failure === "" && status?.verdict?.count > 0 && verdictBanner(status.verdict, tone), trouble !== "" && h("p", { class: "worries", role: "alert" }, trouble)];
+  const [title, cause] = failure instanceof Unreachable ? ["does not answer", "It is down or too slow, or this browser cannot reach it."]
+    : ["refuses this page", isUnauthorized(failure) ? "Sign in with a token." : failure.message];
+  return h("div", { role: "alert" }, headline("bad", `${name} ${title}`, h("p", {}, cause),
+    shownAt && h("p", { class: "detail" }, `What is shown is from ${time(shownAt)} UTC.`)));
 }
 
 function drawHeader() {
   const known = status !== null;
   const name = !known ? "mpreg" : status.bridge ?? status.cluster.cluster_id;
-  const condition = conditionOf(status, failure);
+  const condition = conditionOf(status, failure === null ? "" : failure instanceof Unreachable ? "no answer" : "no status");
   const [tabs, viewsOfTab] = known ? navigation(route(status.program).name) : [];
   morph(header, h("header", { id: "header" },
     h("div", { class: "bar" },
@@ -137,102 +156,119 @@ function drawHeader() {
       tabs,
       h("a", { class: `condition mark-${condition.tone}`, href: status?.bridge && "#/findings", "aria-live": "polite" }, sign(condition.tone), condition.label),
       signButton()),
-    h("div", { class: "below" }, signing && signForm(), banner(name, condition.tone), viewsOfTab)));
-  document.body.classList.toggle("stale", failure !== "");
+    h("div", { class: "below" }, h("div", {}, signing && signForm()), h("div", {}, trouble !== "" && h("p", { class: "worries trouble", role: "alert" }, trouble)),
+      h("div", {}, banner(name, condition.tone)), viewsOfTab)));
+  document.body.classList.toggle("stale", failure !== null);
   drawTab(name, condition);
 }
 
 /** @param {unknown} error */
-function tell(error) {
-  if (error instanceof Refused && error.status === 401) {
+const isUnauthorized = (error) => error instanceof Refused && error.status === 401;
+
+/** Log a fault of the page itself, and ask for another token if this one is refused. @param {any} error @returns {string} its message */
+function handle(error) {
+  if (isUnauthorized(error)) {
+    token.forget();
     signing = true;
-    trouble = token.get() === null ? "This page needs a token." : "The token is wrong.";
-    token.set("");
+  } else if (error instanceof TypeError || error instanceof ReferenceError) {
+    console.error(error);
+  }
+  return error.message;
+}
+
+/** The view that the address names, with its arguments. */
+function addressed() {
+  const { name, names } = route(status?.program);
+  return { view: /** @type {View} */ (views[name]?.view), names, key: [name, ...names].join("/") };
+}
+
+/** @param {string} key @param {string[]} names @param {Child} content */
+function drawMain(key, names, content) {
+  const fresh = h("main", { id: "main", tabindex: "-1" }, content);
+  if (key === shown) {
+    morph(main, fresh);
   } else {
-    trouble = error instanceof Error ? error.message : String(error);
-    if (error instanceof TypeError || error instanceof ReferenceError) {
-      console.error(error);
+    const hadFocus = main.contains(document.activeElement);
+    main.replaceChildren(...fresh.childNodes);
+    if (hadFocus) {
+      main.focus({ preventScroll: true });
+    }
+    scrollTo(0, 0);
+    [...main.querySelectorAll("[data-anchor]")].find((one) => one.getAttribute("data-anchor") === names[0])?.scrollIntoView();
+  }
+  shown = key;
+}
+
+/** Mark the page as old. Another view than the addressed one is not kept. @param {Error} error */
+function markOld(error) {
+  failure = error;
+  if (addressed().key !== shown) {
+    main.replaceChildren();
+    shown = shownAt = "";
+  }
+  drawHeader();
+}
+
+/** A refusal is the program's present answer, so it takes the place of the view. @param {View} view @param {string[]} names @returns {Promise<Child>} */
+async function loadView(view, names) {
+  try {
+    return view.draw(await view.load(names, status), page);
+  } catch (error) {
+    if (error instanceof Unreachable) {
+      throw error;
+    }
+    return h("p", { class: "worries", role: "alert" }, `This view cannot be shown: ${handle(error)}`);
+  }
+}
+
+/** Ask for the status and the view. A hidden tab shows only its title and icon, so it needs no view. @param {() => boolean} isLatest */
+async function loadRound(isLatest) {
+  status = await get("/v1/status");
+  drawHeader();
+  if (!document.hidden) {
+    const { view, names, key } = addressed();
+    const content = await loadView(view, names);
+    if (isLatest()) {
+      drawMain(key, names, content);
+      shownAt = new Date().toISOString();
     }
   }
-  drawHeader();
 }
 
-/** The header follows the status even if the view cannot be loaded. */
-async function loadStatus() {
-  try {
-    status = await get("/v1/status");
-  } catch (error) {
-    failure = error instanceof Unreachable ? "no answer" : "no status";
-    throw error;
-  }
-  trouble = failure === "" ? trouble : "";
-  failure = "";
-  answeredAt = new Date().toISOString();
-  drawHeader();
-}
-
-async function show() {
+/** Begin a round. It replaces one that is under way, but takes over its time limit, so that clicking does not keep an old page fresh. */
+async function refresh() {
   const mine = ++round;
-  try {
-    await loadStatus();
-    const { name, names } = route(status.program);
-    const view = /** @type {any} */ (views[name]).view;
-    const data = await view.load(names, status);
-    if (mine !== round) {
-      return;
-    }
-    trouble = "";
-    const key = [name, ...names].join("/");
-    const fresh = h("main", { id: "main", tabindex: "-1" }, view.draw(data, page));
-    if (key === shown) {
-      morph(main, fresh);
-    } else {
-      const hadFocus = main.contains(document.activeElement);
-      main.replaceChildren(...fresh.childNodes);
-      if (hadFocus) {
-        main.focus({ preventScroll: true });
-      }
-      scrollTo(0, 0);
-      [...main.querySelectorAll("h3")].find((one) => one.dataset["anchor"] === names[0] && names.length > 0)?.scrollIntoView();
-    }
-    shown = key;
-    drawHeader();
-  } catch (error) {
-    if (mine === round) {
-      tell(error);
-    }
+  clearTimeout(nextRound);
+  late ||= window.setTimeout(() => markOld(new Unreachable()), LATE_MS);
+  const error = await loadRound(() => mine === round).then(() => null, (reason) => reason);
+  if (mine !== round) {
+    return;
   }
-}
-
-let timer = 0;
-
-function refresh() {
-  clearTimeout(timer);
-  void show().finally(() => {
-    clearTimeout(timer);
-    timer = document.hidden ? window.setTimeout(refreshTab, HIDDEN_EVERY_MS) : window.setTimeout(refresh, EVERY_MS);
-  });
-}
-
-/** A hidden tab shows only its title and icon, so it asks only for the status. */
-function refreshTab() {
-  void loadStatus().catch(tell).finally(() => {
-    if (document.hidden) {
-      clearTimeout(timer);
-      timer = window.setTimeout(refreshTab, HIDDEN_EVERY_MS);
-    }
-  });
+  clearTimeout(late);
+  late = 0;
+  nextRound = window.setTimeout(refresh, document.hidden ? HIDDEN_EVERY_MS : EVERY_MS);
+  if (error === null) {
+    failure = null;
+    drawHeader();
+  } else {
+    handle(error);
+    markOld(error);
+  }
 }
 
 /** Do what an operator asked for, and show what has become of it. @param {() => Promise<unknown>} work */
 function act(work) {
-  clearTimeout(timer);
-  work().then(refresh, (error) => {
-    tell(error);
-    timer = window.setTimeout(refresh, 4 * EVERY_MS);
-  });
+  trouble = "";
+  work().catch((error) => {
+    trouble = handle(error);
+    drawHeader();
+    header.querySelector(".trouble")?.scrollIntoView({ block: "nearest" });
+  }).finally(refresh);
 }
 
-addEventListener("hashchange", refresh);
+addEventListener("hashchange", () => {
+  trouble = "";
+  void refresh();
+});
 document.addEventListener("visibilitychange", () => document.hidden || refresh());
-refresh();
+void refresh();

@@ -37,7 +37,7 @@ export async function load(_names, status) {
       (answer) => [[TRAFFIC, answer.traffic ?? {}], ...answer.links.map((/** @type {any} */ one) => [one.link, one.series])]),
     loadMarks(bridges), links.some((link) => link.topics) ? loadTopicLinks(bridges) : []]);
   addRecentCalls(links, usage);
-  ledger.functions = markUnreachable(ledger.functions, findings, links);
+  ledger.functions = markUnreachable(ledger.functions, links);
   const [sparks, paths, report] = await Promise.all([loadSparks(bridges, ledger.functions), loadPaths(bridges, topicLinks), loadLinks(past.range)]);
   return { links, past, report, marks, ledger, status, silences, sparks, paths, topics: sampleTopics(topicLinks, findings),
     bridges: [...bridges].map((one, index) => ({ ...one, transitCalls: usage[index].answer?.transit_calls })),

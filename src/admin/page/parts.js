@@ -41,6 +41,24 @@ export function remarks(link) {
 /** @param {any} link */
 export const needsAttention = (link) => !["up", "disabled", "drained"].includes(link.state) || remarks(link).length > 0;
 
+/** @type {Record<string, string>} */
+export const PARTIES = { cluster: "our cluster", bridge: "our bridge", path: "the path", partner_bridge: "the partner's bridge", partner_cluster: "the partner's cluster" };
+
+/**
+ * What an answer lacks, by the fields that all routes have for it.
+ * @param {{ more?: boolean, gaps?: { from: string, until: string }[] }} answer @param {string} leftOut what `more` means here; empty if the view says so itself
+ */
+export function incomplete({ more, gaps = [] }, leftOut = "") {
+  const last = gaps.at(-1);
+  return [
+    last && `no record from ${time(last.from)} to ${time(last.until)} UTC${gaps.length > 1 ? `, nor in ${some(gaps.length - 1, "earlier period")}` : ""}`,
+    more && leftOut,
+  ].map((text) => text && h("p", { class: "hint incomplete" }, `Incomplete: ${text}.`));
+}
+
+/** Whether a rule of ours has caused an event. Other prunes carry the rule that had accepted the function. @param {any} event */
+const isOfOurRule = (event) => event.kind === "rejected" || event.renamed_to || (event.reason === "policy_rejected" && (event.party ?? "bridge") === "bridge");
+
 /**
  * The cells "What" and "Why".
  * @param {any} event an item of /v1/events
@@ -49,7 +67,9 @@ function describe(event) {
   const reason = event.renamed_to ? `renamed to ${event.renamed_to}`
     : event.reason === "operator" ? "removed by an operator's command, a reload or a stop" : String(event.reason ?? "").replaceAll("_", " ");
   if (event.function) {
-    return [[event.function, event.version && ` ${event.version}`], [event.kind === "returned" && `after ${duration(event.age_seconds)}: `, reason, event.rule && event.reason !== "operator" && [" (rule ", h("code", {}, event.rule), ")"], event.text && `: ${event.text}`]];
+    return [[event.function, event.version && ` ${event.version}`], [event.kind === "returned" && `after ${duration(event.age_seconds)}: `, reason,
+      event.rule && (event.kind === "call" || isOfOurRule(event)) && [" (rule ", h("code", {}, event.rule), ")"], event.text && `: ${event.text}`,
+      event.party && h("small", {}, `caused by ${PARTIES[event.party]}`)]];
   }
   if (event.kind === "call" && event.calls) {
     return [`${some(event.calls, "more call")} refused`, ""];

@@ -13,13 +13,13 @@ export const FEW_LINKS = 32;
 /** @type {Map<string, { until: number, answer: any }>} */
 const kept = new Map();
 
-/** A long answer that changes slowly. @param {string} path @param {Record<string, string>} query @param {AbortSignal} [signal] */
-export async function getKept(path, query, signal) {
+/** A long answer that changes slowly. @param {string} path @param {Record<string, string>} query */
+export async function getKept(path, query) {
   const key = JSON.stringify([path, query]);
   kept.forEach((one, other) => one.until <= Date.now() && kept.delete(other));
   let found = kept.get(key);
   if (found === undefined) {
-    const answer = await get(path, query, signal);
+    const answer = await get(path, query);
     const isSmall = (query.range ?? "hour") === "hour" && (answer.links?.length ?? 0) <= FEW_LINKS;
     kept.set(key, found = { until: Date.now() + (isSmall ? 5000 : 30000), answer });
   }

@@ -107,7 +107,7 @@ function comparison(page) {
 function waiting(policy, page) {
   return policy.reload.state === "confirming" && h("section", { class: "worries", role: "status" },
     h("p", {}, `A change waits to be confirmed. It is taken back in ${duration(policy.reload.confirm_seconds_left)}.`),
-    token.get() !== null && h("p", { class: "actions" },
+    token.mayChange() && h("p", { class: "actions" },
       h("button", { type: "button", onclick: () => page.act(() => post("/v1/policy/confirm")) }, "Confirm"),
       h("button", { type: "button", onclick: () => page.act(() => post("/v1/policy/rollback")) }, "Go back")));
 }
@@ -126,7 +126,7 @@ export function draw({ policy, versions, status }, page) {
     "No link has a policy: nothing passes."),
     table("Versions", ["Version", "Applied (UTC)", "Author", "Origin", "In use", "Changes"], versions.map((/** @type {any} */ one) => row(String(one.version), [
       String(one.version), time(one.applied_at), one.author || "–", one.origin, one.current ? inUse : "no", changesOf(one.keys)])), "None."),
-    token.get() === null ? h("p", { class: "hint" }, "Sign in with the admin token to compare and apply other policies.")
+    !token.mayChange() ? h("p", { class: "hint" }, "Sign in with the admin token to compare and apply other policies.")
       : comparison(page),
   ];
 }

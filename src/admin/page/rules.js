@@ -1,9 +1,9 @@
 // rules.js - a partner's policy: its rules in order, the names that each has decided, and a field that explains any name.
 import { get } from "./api.js";
 import { h, row, table } from "./dom.js";
-import { explanation } from "./explanation.js";
+import { explanation, isOffered, loadExplanation } from "./explanation.js";
 import { count } from "./format.js";
-import { addressOfRules, badge, byRule, policyDiffers } from "./parts.js";
+import { addressOfRules, badge, byRule, incomplete, policyDiffers } from "./parts.js";
 import { getKept } from "./past.js";
 
 /** The most functions or service records that are fetched for one direction of a link. */
@@ -12,8 +12,8 @@ const NAMES_SHOWN = 4;
 const RULES_SHOWN = 200;
 const DIRECTIONS = ["export", "import"];
 
-/** The last question of the field, with an answer for each direction. @type {{ link: string, answers: any[] } | null} */
-let explained = null;
+/** The last question of the field. @type {{ kind: string, name: string, link: string } | null} */
+let asked = null;
 
 /** @typedef {{ section: string, direction: string, rule: string, name: string, version?: string, as?: string, obstacle?: string | false }} Decided */
 
@@ -37,12 +37,21 @@ async function loadDecided(link) {
   return { decided, isCut: services.length >= NAMES_MAX || sides.some((side) => side.total > side.functions.length) };
 }
 
+/** An answer for each direction that has or had the name, or else for both. @param {string} link */
+async function loadAnswers(link) {
+  const question = asked;
+  const answers = question?.link !== link ? [] : await Promise.all(DIRECTIONS.map((direction) => loadExplanation({ ...question, direction })));
+  const known = answers.filter((answer) => isOffered(answer) || answer.pruned.length > 0);
+  return known.length > 0 ? known : answers;
+}
+
 /** @param {string[]} names @param {any} status */
 export async function load([name], status) {
   const { links } = await get("/v1/links", { view: "partners" });
   const link = links.find((/** @type {any} */ one) => name === undefined || one.name === name);
-  const [policy, names] = link === undefined ? [] : await Promise.all([getKept("/v1/policy/rules", { link: link.name }), loadDecided(link)]);
-  return { links, link, policy, status, ...names };
+  const [policy, names, answers] = link === undefined ? []
+    : await Promise.all([getKept("/v1/policy/rules", { link: link.name }), loadDecided(link), loadAnswers(link.name)]);
+  return { links, link, policy, answers, status, ...names };
 }
 
 /** @param {any} rule @param {Decided[]} decided those of the rule's section and direction */
@@ -83,20 +92,14 @@ function ruleTable({ link, policy, decided }, section, direction) {
     rules.length > RULES_SHOWN && h("p", { class: "hint" }, `These are the first ${RULES_SHOWN} rules. mpregctl policy show lists all.`)];
 }
 
-/** @param {string} link @param {FormData} form */
-async function explain(link, form) {
-  const question = { [String(form.get("kind"))]: String(form.get("name")).trim(), link, assume: 1 };
-  const answers = await Promise.all(DIRECTIONS.map((direction) => get("/v1/policy/explain", { ...question, direction })));
-  const existing = answers.filter((answer) => answer.explanations[0].state !== "absent");
-  explained = { link, answers: existing.length > 0 ? existing : answers };
-}
-
 /** @param {any} data @param {import("./main.js").Page} page */
 function explainForm({ links, link }, page) {
   /** @param {any} event */
   const onsubmit = (event) => {
     event.preventDefault();
-    page.act(() => explain(link.name, new FormData(event.target)));
+    const form = new FormData(event.target);
+    asked = { kind: String(form.get("kind")), name: String(form.get("name")).trim(), link: link.name };
+    page.refresh();
   };
   return h("form", { class: "filters", onsubmit },
     links.length > 1 && h("label", {}, "Partner", h("select", { name: "link", onchange: (event) => { location.hash = addressOfRules(event.target.value); } },
@@ -119,10 +122,10 @@ export function draw(data, page) {
       : ["The first rule that matches decides, and the partner's policy must accept the name too. The file is ", h("code", {}, policy.file), "."]),
     policyDiffers(status) && h("p", { class: "worries" }, policyDiffers(status)),
     explainForm(data, page),
-    h("div", { "aria-live": "polite" }, explained?.link === link.name && explained?.answers.map((answer) => [
+    h("div", { "aria-live": "polite" }, data.answers.map((/** @type {any} */ answer) => [
       h("h3", {}, `${answer.function ?? answer.topic ?? answer.service} as an ${answer.direction}`), explanation(answer),
       !answer.function && h("p", { class: "hint" }, "This judges the name as it is before any rename or prefix.")])),
     h("div", { class: "rules" }, ["functions", "topics", "services"].map((section) => DIRECTIONS.map((direction) => ruleTable(data, section, direction)))),
-    data.isCut && h("p", { class: "hint" }, "This link has more names than are shown. mpregctl functions and mpregctl services list them."),
+    incomplete({ more: data.isCut }, "this link has more names than are shown; mpregctl functions and mpregctl services list them"),
   ].map((part) => h("div", {}, part));
 }

@@ -1,8 +1,8 @@
 // usage.js - rate, failures and latency of each function that is called over a link, on all bridges.
 import { h, row, table } from "./dom.js";
 import { gather, itemsOf } from "./federation.js";
-import { count, duration, percent, rate, some, time } from "./format.js";
-import { addressOfFunction, choices, linkTo } from "./parts.js";
+import { count, duration, percent, rate } from "./format.js";
+import { addressOfFunction, choices, incomplete, linkTo } from "./parts.js";
 
 /** @typedef {{ link: string, from: number, sibling?: string, direction: string, name: string, function?: string, calls: number, failed: number, refused: number, failing?: boolean, seconds: number, latency: any }} Use */
 
@@ -84,18 +84,16 @@ function sortable(element, page) {
 export function draw({ is_stored, bridges, answer }, page) {
   const value = columns[order.head] ?? failureShare;
   const uses = usesOf(answer.functions).sort((a, b) => order.sign * (Number(value(a) > value(b)) - Number(value(a) < value(b))));
-  /** @type {any[]} */
-  const gaps = answer.gaps ?? [];
+  const more = uses.length > ROWS_MAX || bridges.some((/** @type {any} */ one) => one.answer?.more);
+  const gaps = itemsOf(bridges, "gaps").sort((a, b) => a.until.localeCompare(b.until));
   return [
     h("h2", {}, "Usage"),
     is_stored ? choices({ "": "5 minutes", "24h": "24 hours", "7d": "7 days", "30d": "30 days" }, since, (one) => { since = one; page.refresh(); })
       : h("p", { class: "hint" }, "Longer times need state_dir in bridge.yaml."),
-    [...bridges].map((one) => one.error && h("p", { class: "hint" }, `Calls of ${one.bridge} are missing: ${one.error}`)),
-    gaps.length > 0 && h("p", { class: "hint" },
-      `The record has ${some(gaps.length, "gap")}, the last from ${time(gaps.at(-1).from)} to ${time(gaps.at(-1).until)} UTC.`),
+    [...bridges].map((one) => one.error && h("p", { class: "hint" }, `Incomplete: the calls of ${one.bridge} are missing: ${one.error}`)),
+    incomplete({ gaps, more }, "more functions were called; mpregctl usage lists them"),
     sortable(table(`Calls in ${duration(secondsOf(answer))}`, Object.keys(columns), uses.slice(0, ROWS_MAX).map((use) => useRow(use, bridges)),
       "No function was called over a link in this time."), page),
-    (uses.length > ROWS_MAX || answer.more) && h("p", { class: "hint" }, "More functions were called: see mpregctl usage."),
     uses.length > 0 && table("Whole links", Object.keys(columns), usesOf(answer.links).map((use) => useRow(use, bridges)), ""),
   ];
 }
