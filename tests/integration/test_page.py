@@ -302,7 +302,7 @@ class PageTest(SharedTest):
         self.show("usage", bridge)
         self.sign_in()
         self.click("7 days")
-        self.browser.await_text("Incomplete: no record from")
+        self.browser.await_text("Incomplete: records are missing")
         self.click("History")
         self.click("Audit")
         self.browser.await_text("link.disable")

@@ -3,16 +3,16 @@ import { get } from "./api.js";
 import { chart, perSecond } from "./chart.js";
 import { h, row, svg, table } from "./dom.js";
 import { count, duration, rate, time } from "./format.js";
-import { badge } from "./parts.js";
+import { badge, incomplete } from "./parts.js";
 import { history } from "./past.js";
 
 /** Paths of imports and of links. A federation is alive if a path to it begins with a link that is up. */
 async function federations() {
-  const [{ federation, paths }, { links }] = await Promise.all([get("/v1/paths"), get("/v1/links", { view: "partners" })]);
+  const [{ federation, paths, more }, { links }] = await Promise.all([get("/v1/paths"), get("/v1/links", { view: "partners" })]);
   const up = new Set(links.filter((/** @type {any} */ link) => link.state === "up").map((/** @type {any} */ link) => link.federation));
   /** @type {string[][]} */
   const all = [...paths, ...links.map((/** @type {any} */ link) => [link.federation])];
-  return { federation, paths: all, live: all.filter((path) => up.has(path.at(-1))) };
+  return { federation, more, paths: all, live: all.filter((path) => up.has(path.at(-1))) };
 }
 
 /** @param {string[]} _ @param {any} status */
@@ -104,7 +104,7 @@ export function draw({ past, paths, cluster, confinement, workers }) {
     workers.length > 0 && [h("h3", {}, "Workers"), workerTable(workers)],
     charts(past),
     paths !== null && [h("h3", {}, "Federations"), paths.paths.length > 0 ? map(paths)
-      : h("p", { class: "empty" }, "No link is configured.")],
+      : h("p", { class: "empty" }, "No link is configured."), incomplete(paths, "some paths may be left out")],
     confinement !== undefined && [h("h3", {}, "Confinement"), h("p", {}, describeConfinement(confinement))],
   ];
 }

@@ -51,7 +51,7 @@ export const PARTIES = { cluster: "our cluster", bridge: "our bridge", path: "th
 export function incomplete({ more, gaps = [] }, leftOut = "") {
   const last = gaps.at(-1);
   return [
-    last && `no record from ${time(last.from)} to ${time(last.until)} UTC${gaps.length > 1 ? `, nor in ${some(gaps.length - 1, "earlier period")}` : ""}`,
+    last && `records are missing from ${time(last.from)} to ${time(last.until)} UTC${gaps.length > 1 ? `, and in ${some(gaps.length - 1, "earlier period")}` : ""}`,
     more && leftOut,
   ].map((text) => text && h("p", { class: "hint incomplete" }, `Incomplete: ${text}.`));
 }

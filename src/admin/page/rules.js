@@ -25,7 +25,7 @@ const ofFunction = (one) => ({
 /** The functions, recent topics and service records of a link, each with its rule. @param {any} link */
 async function loadDecided(link) {
   const query = { link: link.name, limit: String(NAMES_MAX) };
-  const [sides, topics, { services }] = await Promise.all([
+  const [sides, topics, services] = await Promise.all([
     Promise.all(["exported", "denied", "imported", "rejected"].map((side) => getKept("/v1/functions", { ...query, side }))),
     link.topics ? getKept("/v1/topics", {}) : { links: [] }, link.services ? getKept("/v1/services", query) : { services: [] }]);
   /** @type {Decided[]} */
@@ -33,8 +33,8 @@ async function loadDecided(link) {
     ...sides.flatMap((side) => side.functions.flatMap(byRule).map(ofFunction)),
     ...topics.links.filter((/** @type {any} */ one) => one.name.split("~")[0] === link.name).flatMap((/** @type {any} */ one) =>
       DIRECTIONS.flatMap((direction) => one[direction].topics.map((/** @type {any} */ seen) => ({ ...seen, section: "topics", direction, name: seen.topic })))),
-    ...services.map((/** @type {any} */ one) => ({ ...one, section: "services", name: one.service, obstacle: one.result !== "passed" && one.reason }))];
-  return { decided, isCut: services.length >= NAMES_MAX || sides.some((side) => side.total > side.functions.length) };
+    ...services.services.map((/** @type {any} */ one) => ({ ...one, section: "services", name: one.service, obstacle: one.result !== "passed" && one.reason }))];
+  return { decided, isCut: [...sides, topics, services].some((answer) => answer.more) };
 }
 
 /** An answer for each direction that has or had the name, or else for both. @param {string} link */
