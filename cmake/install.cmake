@@ -16,7 +16,7 @@ install(FILES deploy/systemd/mpreg.conf DESTINATION lib/sysusers.d COMPONENT mpr
 install(FILES deploy/systemd/modules-load.conf DESTINATION lib/modules-load.d RENAME mpreg-bridge.conf COMPONENT mpreg-bridge)
 install(PROGRAMS deploy/systemd/separate-users deploy/logrotate/upgrade-logrotate
     DESTINATION ${CMAKE_INSTALL_DATADIR}/${PROJECT_NAME} COMPONENT mpreg-bridge)
-install(FILES deploy/prometheus/alerts.yaml deploy/prometheus/inhibit.yaml deploy/prometheus/dashboard.json
+install(FILES deploy/prometheus/alerts.yaml deploy/prometheus/dashboard.json
     DESTINATION ${CMAKE_INSTALL_DATADIR}/${PROJECT_NAME}/prometheus COMPONENT mpreg-bridge)
 install(DIRECTORY policies/ DESTINATION ${CMAKE_INSTALL_DATADIR}/${PROJECT_NAME}/policies COMPONENT mpreg-bridge)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT mpreg-bridge)

@@ -4,7 +4,7 @@
 # A bridge judges itself, and mpreg_findings carries its findings (docs/reference/findings.md#findings). The rules only say which of them
 # are worth an alert, and after how long. A symptom that an outage explains has the label explained_by, and raises no second alert.
 # During a silence (mpregctl silence), that label is "silence".
-# Three rules describe a case of another rule more exactly. With inhibit.yaml, Alertmanager notifies only of the exact one.
+# One fault fires one rule, so Alertmanager needs no inhibition rules. A rule that reads ALERTS comes after the rules that it yields to.
 
 groups:
   - name: mpreg-links
@@ -54,7 +54,9 @@ groups:
           action: mpregctl doctor names the partner and the sibling
           runbook: docs/runbook/symptoms.md#siblings-differ
       - alert: MpregSiblingUnreachable
-        expr: mpreg_findings{id="sibling-unreachable", explained_by!="silence"} > 0 unless on (job) ALERTS{alertname="MpregDown", alertstate="firing"}
+        expr: >-
+          mpreg_findings{id="sibling-unreachable", explained_by!="silence"} > 0
+          unless on (job) ALERTS{alertname=~"MpregDown|MpregBridgeRedundancyLost", alertstate="firing"}
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -143,9 +145,10 @@ groups:
           action: mpregctl doctor names the error and whose fault it is, or says that it has stopped; the alert ends about 5 minutes later
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregCallsNotDelivered
-        # A breaker's alert stands for its function.
+        # The alert of a function that is down, or of its breaker, stands for that function.
         expr: >-
           label_replace(max without (subject) (mpreg_findings{id="calls-refused", explained_by=""} > 0
+          unless on (job, instance, subject) ALERTS{alertname="MpregFunctionDown", alertstate="firing"}
           unless on (job, instance, id, subject) (mpreg_findings * on (job, instance, id, subject) group_left (function) mpreg_finding_info
           and on (job, instance, link, function) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}
           * on (job, instance, id, subject) group_left (function) mpreg_finding_info))),
@@ -160,6 +163,7 @@ groups:
       - alert: MpregFunctionFails
         expr: >-
           mpreg_findings{id="function-failing", explained_by=""} > 0
+          unless on (job, instance, subject) ALERTS{alertname="MpregFunctionDown", alertstate="firing"}
           unless on (job, instance, id, subject) (mpreg_findings * on (job, instance, id, subject) group_left (function) mpreg_finding_info
           and on (job, instance, link, function) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}
           * on (job, instance, id, subject) group_left (function) mpreg_finding_info))
@@ -234,6 +238,7 @@ groups:
         expr: >-
           label_replace(
           mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed|gossip-secret-differs", explained_by!="silence"} > 0
+          unless on (job, instance, id, subject) mpreg_finding_info{harm="redundancy"}
           or mpreg_findings{id=~"link-stalls|reconnect-failing|certificate-refused|bridge-cloned|still-shared|two-carriers", explained_by!="silence"} > 0
           or mpreg_findings{id=~"topics-stopped|server-denies-topic|state-on-network|access-log-failing", explained_by=""} > 0,
           "rule", "$1", "id", "(.*)")
@@ -244,11 +249,11 @@ groups:
           action: mpregctl doctor names the cause and the remedy
           runbook: docs/runbook/alerts.md
       - alert: MpregClusterRedundancyLost
-        # It begins in the same evaluation as MpregBridgeFault, and so in time to inhibit it.
+        # When the cover ends, it stays until MpregBridgeFault fires.
         expr: >-
           mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed|gossip-secret-differs", explained_by!="silence"} > 0
-          and on (job, instance, id, subject) mpreg_finding_info{harm="redundancy"}
-          and on (job, instance, id, subject) ALERTS{alertname="MpregBridgeFault", alertstate="firing"}
+          unless on (job, instance, id, subject) ALERTS{alertname="MpregBridgeFault", alertstate="firing"}
+        for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.id }}{{ with $labels.subject }} for {{ . }}{{ end }}, and traffic takes another path"
@@ -365,7 +370,8 @@ groups:
   - name: mpreg-outside
     rules:
       - alert: MpregDown
-        # A stopped bridge cannot report its silence, so its siblings speak for it.
+        # A ready sibling that misses the bridge holds it back, if the two had the same partners or the bridge is silenced.
+        # At the bridge's return, the sibling's scrape may come first. The delay outlasts that, with scrapes at least once a minute.
         # A replaced pod is a new instance that has never answered. The Prometheus Operator labels it with its container.
         expr: >-
           (up{job=~".*mpreg.*"} == 0 or up{container=~"mpreg-bridge|mpreg-node"} == 0
@@ -373,6 +379,10 @@ groups:
           unless on (job, instance) (last_over_time(mpreg_bridge_info[7d]) and on (job, federation, bridge) label_replace(
           (mpreg_findings{id="sibling-unreachable", explained_by="silence"} > 0 and on (job, instance) mpreg_ready == 1)
           * on (job, instance) group_left (federation) mpreg_bridge_info, "bridge", "$1", "subject", "(.*)"))
+          unless on (job, instance) (last_over_time(mpreg_bridge_info[7d]) and on (job, federation, bridge) label_replace(
+          (mpreg_findings{id="sibling-unreachable"} > 0 and on (job, instance) mpreg_ready == 1)
+          * on (job, instance) group_left (federation) mpreg_bridge_info, "bridge", "$1", "subject", "(.*)")
+          and on (job, instance) last_over_time(mpreg_sibling_differences[7d]) == 0)
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -380,14 +390,14 @@ groups:
           action: systemctl status and the log say why
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregBridgeRedundancyLost
-        # The bridge had the same partners as its siblings, and one of them is ready and misses it.
-        # It begins in the same evaluation as MpregDown, and so in time to inhibit it.
+        # When the sibling stops being ready, it stays until MpregDown fires.
         expr: >-
           up == 0 and on (job, instance) (last_over_time(mpreg_bridge_info[7d]) and on (job, federation, bridge) label_replace(
-          (mpreg_findings{id="sibling-unreachable", explained_by!="silence"} > 0 and on (job, instance) mpreg_ready == 1)
+          (mpreg_findings{id="sibling-unreachable", explained_by!="silence"} > 0)
           * on (job, instance) group_left (federation) mpreg_bridge_info, "bridge", "$1", "subject", "(.*)"))
           and on (job, instance) last_over_time(mpreg_sibling_differences[7d]) == 0
-          and on (job, instance) ALERTS{alertname="MpregDown", alertstate="firing"}
+          unless on (job, instance) ALERTS{alertname="MpregDown", alertstate="firing"}
+        for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not answer, and a sibling is ready"
@@ -403,7 +413,7 @@ groups:
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregNotReady
         expr: >-
-          mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost|MpregBridgeFault", alertstate="firing"}
+          mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost|MpregBridgeFault|MpregClusterRedundancyLost", alertstate="firing"}
           unless on (job, instance) mpreg_findings{explained_by="silence", id=~"link-down|link-stalls|cluster-lost|deferred|member-.*|server-.*|offers-not-listed|gossip-secret-differs"}
         for: 5m
         labels: {severity: error}
@@ -413,11 +423,12 @@ groups:
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregLinkUnavailable
         # Time down, not a share: after a restart a few seconds are a large share of the little that is known.
+        # A day in which the link has had its own alert does not count, or that alert's end would raise this one.
         # It does not begin during an outage, or a silence of that outage would raise it in place of MpregLinkDown.
         expr: >-
           count_over_time((mpreg_link_up == 0 unless mpreg_link_state >= 7 unless mpreg_link_spare == 1
           unless on (job, instance, link) mpreg_findings{id="link-down", explained_by=~"new-partner|silence"})[24h:30s]) * 30 > 90
-          unless on (job, instance, link) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost", alertstate="firing"}
+          unless on (job, instance, link) last_over_time(ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost", alertstate="firing"}[24h])
           unless on (job, instance, link) (mpreg_findings{id="link-down"} > 0 unless on (job, instance, link) ALERTS{alertname="MpregLinkUnavailable"})
         labels: {severity: warning}
         annotations:

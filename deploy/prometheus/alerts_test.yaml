@@ -261,7 +261,7 @@ tests:
         eval_time: 18m
         exp_samples: []
 
-  - name: a silence during an outage does not raise the alert of the day's downtime, but the repair does
+  - name: neither a silence during an outage nor its repair raises the alert of the day's downtime
     interval: 1m
     input_series:
       - {series: 'mpreg_build_info{instance="us-1", program="mpreg-bridge"}', values: "1x20"}
@@ -278,10 +278,21 @@ tests:
         exp_samples: []
       - expr: count by (alertname) (ALERTS)
         eval_time: 18m
+        exp_samples: []
+
+  - name: outages that are too short for an alert add up to one
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_build_info{instance="us-1", program="mpreg-bridge"}', values: "1x20"}
+      - {series: 'mpreg_link_up{instance="us-1", link="eu"}', values: "1 0 1 0 1 0 1x14"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-down", link="eu", subject="eu"}', values: "_ 1 stale 1 stale 1 stale"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS)
+        eval_time: 18m
         exp_samples:
           - {labels: '{alertname="MpregLinkUnavailable"}', value: 1}
 
-  - name: a function that fails all calls alerts without a further delay, and later under the general names too
+  - name: a function that fails all calls alerts without a further delay, and under one name only
     interval: 1m
     input_series:
       - {series: 'mpreg_findings{instance="us-1", id="function-failing", subject="eu:import:pay"}', values: "1x20"}
@@ -304,8 +315,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="MpregFunctionDown", function="pay"}', value: 1}
           - {labels: '{alertname="MpregFunctionDown", function="hang"}', value: 1}
-          - {labels: '{alertname="MpregFunctionFails"}', value: 2}
-          - {labels: '{alertname="MpregCallsNotDelivered"}', value: 1}
+          - {labels: '{alertname="MpregFunctionFails"}', value: 1} # for the function that fails some calls
 
   - name: a function whose breaker or overloaded link has alerted raises no second alert, and hides no other function
     interval: 1m
@@ -328,7 +338,6 @@ tests:
           - {labels: '{alertname="MpregBreakersOpen"}', value: 1}
           - {labels: '{alertname="MpregLinkOverloaded"}', value: 1}
           - {labels: '{alertname="MpregFunctionDown", function="other"}', value: 1}
-          - {labels: '{alertname="MpregCallsNotDelivered"}', value: 1} # for that function
           - {labels: '{alertname="MpregFunctionDown", function="raises"}', value: 1}
 
   - name: the breaker of one function hides no partial failure of another, or on another link
@@ -383,15 +392,13 @@ tests:
         eval_time: 9m
         exp_samples:
           - {labels: '{alertname="MpregBridgeRedundancyLost"}', value: 1}
-          - {labels: '{alertname="MpregDown"}', value: 1}
           - {labels: '{alertname="MpregLinkDown"}', value: 1}
       - expr: count by (alertname) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
         eval_time: 14m
         exp_samples:
           - {labels: '{alertname="MpregBridgeRedundancyLost"}', value: 1}
-          - {labels: '{alertname="MpregDown"}', value: 1}
 
-  - name: a dead bridge has an inhibiting warning for as long as its sibling is ready
+  - name: a dead bridge has only a warning for as long as its sibling is ready
     interval: 1m
     input_series:
       - {series: 'up{instance="us-2"}', values: "1 0x19"}
@@ -406,11 +413,26 @@ tests:
         eval_time: 17m
         exp_samples:
           - {labels: '{alertname="MpregBridgeRedundancyLost", severity="warning"}', value: 1}
-          - {labels: '{alertname="MpregDown", severity="critical"}', value: 1}
       - expr: count by (alertname, severity) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
         eval_time: 20m
         exp_samples:
           - {labels: '{alertname="MpregDown", severity="critical"}', value: 1}
+
+  - name: a bridge that returns does not page, although its sibling is scraped first
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="us-2"}', values: "1 0x9 1x9"}
+      - {series: 'mpreg_build_info{instance="us-2"}', values: "1 stale _x8 1x9"}
+      - {series: 'mpreg_bridge_info{instance="us-2", bridge="b2", federation="us"}', values: "1 stale _x8 1x9"}
+      - {series: 'mpreg_sibling_differences{instance="us-2"}', values: "0 stale _x8 0x9"}
+      - {series: 'mpreg_bridge_info{instance="us-1", bridge="b1", federation="us"}', values: "1x20"}
+      - {series: 'mpreg_ready{instance="us-1"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="sibling-unreachable", subject="b2"}', values: "_ 1x8 stale"}
+    promql_expr_test:
+      - expr: count by (alertname) (last_over_time(ALERTS{alertname!="MpregAbsent", alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="MpregBridgeRedundancyLost"}', value: 1}
 
   - name: a dead bridge with other partners than its sibling is down
     interval: 1m
@@ -443,7 +465,7 @@ tests:
         eval_time: 18m
         exp_samples: []
 
-  - name: a bridge that defers to a sibling has an inhibiting warning
+  - name: a bridge that defers to a sibling has only a warning
     interval: 1m
     input_series:
       - {series: 'mpreg_findings{instance="us-1", id="server-cannot-dial", subject="ws://a"}', values: "1x20"}
@@ -454,7 +476,21 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="MpregClusterRedundancyLost", severity="warning"}', value: 1}
-          - {labels: '{alertname="MpregBridgeFault", severity="error"}', value: 1}
+
+  - name: a cover that comes and goes keeps the warning, and its end brings the error in its place
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", id="server-cannot-dial", subject="ws://a"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="server-cannot-dial", subject="ws://a", harm="redundancy"}', values: "1 stale 1 stale 1 stale"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="MpregClusterRedundancyLost"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="MpregBridgeFault"}', value: 1}
 
   - name: the crashes of one bridge raise one alert
     interval: 1m

@@ -42,30 +42,14 @@ class AlertReceiverTest(AdminCase):
         return copy
 
     def start_alertmanager(self):
-        """With the shipped inhibition rules. Returns the URL of its alerts."""
-        rules = pathlib.Path(ROOT, "deploy/prometheus/inhibit.yaml").read_text(encoding="utf-8")
+        """Returns the URL of its alerts."""
         address = f"127.0.0.1:{free_port()}"
-        config = self.world.write("manager.yaml", "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n" + rules)
+        config = self.world.write("manager.yaml", "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n")
         manager = subprocess.Popen([self.relocated_alertmanager(), f"--config.file={config}", "--storage.path=data", "--log.level=error",
                                     f"--web.listen-address={address}", "--cluster.listen-address="], cwd=self.world.folder)
         self.addCleanup(manager.wait)
         self.addCleanup(manager.kill)
         return f"http://{address}/api/v2/alerts"
-
-    def test_the_exact_alert_inhibits_the_general_one_of_the_same_fault_only(self):
-        url = self.start_alertmanager()
-        alerts = []
-        for exact, general, label in (("FunctionDown", "FunctionFails", "subject"),
-                                      ("BridgeRedundancyLost", "Down", "instance"), ("ClusterRedundancyLost", "BridgeFault", "subject")):
-            alerts += [{"labels": {"alertname": f"Mpreg{name}", "job": general, label: value, "expected": state}}
-                       for name, value, state in ((exact, "a", "active"), (general, "a", "suppressed"), (general, "b", "active"))]
-        request = urllib.request.Request(url, json.dumps(alerts).encode(), {"Content-Type": "application/json"})
-        await_that("Alertmanager takes the alerts", lambda: urllib.request.urlopen(request, timeout=PATIENCE_SECONDS)).close()
-
-        def as_expected():
-            with urllib.request.urlopen(url, timeout=PATIENCE_SECONDS) as answer:
-                return sum(alert["status"]["state"] == alert["labels"]["expected"] for alert in json.load(answer))
-        await_that("each alert has its state", lambda: as_expected() == len(alerts))
 
     def test_alertmanager_shows_and_resolves_an_alert(self):
         url = self.start_alertmanager()
