@@ -2148,6 +2148,7 @@ components:
                 properties:
                   url: {type: string, description: the seed}
                   reason: {type: string, description: why the last dial failed}
+                  turned_away: {type: boolean, description: "whether it has closed that dial without an answer, as for a wrong token"}
                   failures: {type: integer, description: failed dials}
             nodes:
               description: the other members
@@ -3675,6 +3676,12 @@ components:
           type: string
           enum: [failed, warning, note, acknowledged]
         cause: {type: string, description: what is wrong}
+        cause_code:
+          description: the cause, where it bears on who has the fault. More values may be added
+          type: [string, "null"]
+          enum: [untrusted, invalid_certificate, just_started, no_subscriber, null]
+        side: {type: [string, "null"], enum: [ours, partner, null], description: whose certificate a link's end has refused}
+        rule: {type: [string, "null"], description: the policy rule of its backlog}
         remedy: {type: string, description: what to do}
         runbook: {type: string, description: a section of the manual}
         alert: {type: [string, "null"], description: the id of its alert on that bridge}

@@ -200,8 +200,9 @@ list_missing_seeds(const struct member *member)
     json_t *seeds = json_array();
     while (member_next_missing_seed(member, &cursor, &seed)) {
         (void)json_array_append_new(
-            seeds, json_pack("{s:o,s:o,s:o}", "url", admin_text(seed.url), "reason",
-                       admin_text(seed.reason), "failures", admin_u64(seed.failures)));
+            seeds, json_pack("{s:o,s:o,s:b,s:o}", "url", admin_text(seed.url), "reason",
+                       admin_text(seed.reason), "turned_away", seed.end == DIAL_END_TURNED_AWAY,
+                       "failures", admin_u64(seed.failures)));
     }
     return seeds;
 }

@@ -127,6 +127,7 @@ struct event {
     bool stalled;       /* EVENT_REFUSED on PORT_LINK: TCP connected, but the handshake hung */
     bool has_yielded; /* likewise: it has left an address to a session without an open connection */
     bool is_of_other_session; /* likewise: the dial has reached the bridge of another session */
+    bool is_by_peer;          /* likewise: the far side has refused us, and not we it */
     enum conn_cause cause;    /* of `reason`, on PORT_LINK */
     uint64_t retry_after_ns;  /* EVENT_REFUSED: the far side asks for this pause; 0: for none */
 };

@@ -7,6 +7,7 @@
 
 #include "bridge/state/bridge_state.h"
 #include "tests/support/admin_world.h"
+#include "tests/support/listed_findings.h"
 
 static struct log quiet = { .level = LOG_LEVEL_ERROR };
 static char told[4096]; /* the last message to the webhook */
@@ -118,8 +119,7 @@ symptom_alerts(const struct finding *outage, struct finding symptom, uint64_t af
     }
     findings_end_round(&admin_us);
     alert_book_end_round(&admin_us.alerts.book, now);
-    const json_t *last =
-        json_array_get(findings->shown.list, json_array_size(findings->shown.list) - 1);
+    const json_t *last = json_array_get(findings_list(findings), findings->shown.item_count - 1);
     return symptom.cause != NULL && json_is_string(json_object_get(last, "alert"));
 }
 

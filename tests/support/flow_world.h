@@ -6,6 +6,7 @@
 #include "admin/health/flows.h"
 #include "admin/store/admin_state_parts.h"
 #include "tests/support/hub_world.h"
+#include "tests/support/listed_findings.h"
 
 static struct admin_bridge admin;
 static uint32_t admin_site; /* US, unless a test has moved the interface */

@@ -8,6 +8,7 @@
 #include "admin/health/flows.h"
 #include "admin/store/admin_state_parts.h"
 #include "tests/support/admin_world.h"
+#include "tests/support/listed_findings.h"
 
 #define DATABASE_DOWN "{\"error\":\"database\\nis down\",\"error_type\":\"ConnectionError\"}"
 #define KEY_ERROR     "{\"error\":\"'id'\",\"error_type\":\"KeyError\"}"

@@ -313,10 +313,11 @@ follow_items(struct alert *alert, const struct alert_fault *fault)
     if (alert->item_count == 0) {
         set_message(alert, fault->message);
         alert->item_cause = fault->item_cause;
+        alert->first_size = (uint32_t)strlen(alert->message);
     } else if (fault->item.size > 0) {
         struct reason text;
         reason_set(&text, "%s%s %s%s", alert->message,
-            alert->item_count == 1 ? ALERT_FURTHER_ITEMS : ",", reason_escape(fault->item).text,
+            alert->item_count == 1 ? "; also affected:" : ",", reason_escape(fault->item).text,
             fault->item_cause == alert->item_cause ? "" : " (another cause)");
         set_message(alert, text.text);
     }

@@ -19,9 +19,6 @@
 #define ALERT_SUBJECT_SIZE_MAX 96u
 #define ALERT_MESSAGE_SIZE_MAX 255u
 
-/* In a message, these words begin the names of the items after the first. */
-#define ALERT_FURTHER_ITEMS "; also affected:"
-
 /* The last alerts that have ended are kept for reading. Older ones stay while a webhook has not heard of their end. */
 #define ALERTS_PAST_MAX 200u
 
@@ -86,6 +83,7 @@ struct alert {
     int64_t value_billionths; /* of the last round that found it */
     int64_t limit_billionths;
     char message[ALERT_MESSAGE_SIZE_MAX + 1];
+    uint32_t first_size;  /* of the message without the names of further items; 0: unknown */
     struct wall began_at; /* the first round that found it */
     struct wall fired_at; /* these are .ns 0 as long as it has not happened */
     struct wall resolved_at;

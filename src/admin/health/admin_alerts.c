@@ -101,25 +101,18 @@ static PRINTF(5) void tell(const struct round *round, struct span subject, int64
 
 /* ---- Links ---- */
 
+/* The rule selects the finding `link-down`, and gives it a name, a severity and a delay. */
 static void
 judge_state(const struct round *round, const struct bridge_link_stats *link)
 {
-    if (!findings_is_link_down(&round->admin->alerts.findings, link)) {
-        return;
-    }
-    const char *reason = link->session->last_reason;
-    const char *cover = flow_ways_find_cover(round->admin, link);
+    const struct link_notes *notes = NOTED(&round->admin->alerts.findings, link_notes, link->name);
     struct round with_state = *round;
-    struct reason message;
-    with_state.is_covered = cover != NULL;
+    with_state.is_covered = notes->is_covered;
     with_state.is_returning = findings_is_link_returning(link);
-    reason_set(&message, "Link %.*s is %s%s%s", SPAN_ARGS(link->name),
-        findings_name_down_state(link), reason[0] == '\0' ? "" : ": ", reason);
-    findings_add_certificate_faults(&message, round->admin, link);
-    if (cover != NULL) {
-        reason_add(&message, "; %s carries its traffic", cover);
+    if (notes->down_cause.size > 0) {
+        tell(&with_state, link->name, 0, (int64_t)SEC_NS, "L%.*s",
+            SPAN_ARGS(span_after(notes->down_cause, 1)));
     }
-    tell(&with_state, link->name, 0, (int64_t)SEC_NS, "%s", message.text);
 }
 
 static void
@@ -442,29 +435,30 @@ static void
 keep_alerts(struct admin_bridge *admin, const struct bridge_link_stats *link, struct instant now)
 {
     const struct span name = link->name;
-    struct reason part;
-    struct reason subject;
     struct alert *alert = NULL;
-    reason_set(&part, ":%.*s:", SPAN_ARGS(name));
     while ((alert = alert_next(&admin->alerts.book.now, alert)) != NULL) {
         if (!is_about_to_resolve(alert)) {
             continue;
         }
+        /* A subject is a key: "LINK[:…]", or "USE:KIND:LINK[:peer]" from findings_subject_of_expiry(). */
         const struct span condition = span_from_text(alert->condition);
-        reason_set(&subject, ":%s:", alert->subject);
-        const char *place = strstr(subject.text, part.text);
-        if (place == NULL) {
+        bool is_of_certificate = span_is(condition, "certificate");
+        struct span rest = span_from_text(alert->subject);
+        struct span owner = span_take_until(&rest, ':');
+        while (is_of_certificate && !span_equal(owner, name) && rest.size > 0) {
+            owner = span_take_until(&rest, ':');
+        }
+        if (!span_equal(owner, name)) {
             continue;
         }
-        if (span_is(condition, "certificate") ||
-            (span_is(condition, "connection") && place == subject.text)) {
+        if (is_of_certificate || span_is(condition, "connection")) {
             bool is_owner_away =
-                strcmp(place + strlen(part.text), "peer:") == 0 &&
+                span_is(rest, "peer") &&
                 link->bridges_connected <
                     NOTED_LATELY(&admin->alerts.findings, bridge_count_notes, name)->count;
             alert->is_found = link->state != LINK_UP || is_owner_away ||
                               !has_far_chain(&admin->admin.source, name);
-        } else if (place == subject.text) {
+        } else {
             uint64_t up_ns = time_up_ns(admin, link, now);
             alert->is_found = up_ns < time_to_find_again_ns(admin, link, condition) ||
                               (link->state != LINK_UP && span_is(condition, "divergence"));
@@ -614,7 +608,7 @@ admin_alerts_notice(struct admin_bridge *admin, struct now now)
         return;
     }
     /* Readers get the last result while a round is open. After a start or a reload there is no valid one. */
-    if (alerts->is_outdated || alerts->findings.shown.list == NULL) {
+    if (alerts->is_outdated || !alerts->findings.shown.has_begun) {
         admin_alerts_run_round(admin, now);
     } else {
         admin_alerts_run_slice(admin, now, ADMIN_ALERTS_SLICE_LINKS);

@@ -37,8 +37,7 @@ key_of_alert(const struct alert_sender *sender, const struct alert *alert)
      * each bridge's connections, so has_our_items() compares those.
      */
     if (strcmp(alert->condition, config_condition_name(CONDITION_CERTIFICATE)) == 0) {
-        const char *further = strstr(alert->message, ALERT_FURTHER_ITEMS);
-        reason_add(&key, " %.*s", further == NULL ? INT_MAX : (int)(further - alert->message),
+        reason_add(&key, " %.*s", alert->first_size == 0 ? INT_MAX : (int)alert->first_size,
             alert->message);
     }
     return key;

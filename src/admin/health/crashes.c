@@ -4,7 +4,7 @@
 
 #include <inttypes.h>
 
-#include "admin/health/verdict.h"
+#include "admin/health/findings.h"
 #include "admin/ledger/baseline.h"
 #include "admin/views/admin_bridge.h"
 #include "base/minmax.h"
@@ -75,16 +75,15 @@ check_sibling(struct admin_bridge *admin, const json_t *sibling)
 {
     struct findings *findings = &admin->alerts.findings;
     const char *name = admin_get_text(sibling, "bridge");
-    const json_t *found =
-        findings_find_at_sibling(sibling, FINDING_BRIDGE_CRASHING, span_from_text(name));
-    const char *reported = admin_get_text(found, "cause");
+    const struct finding_item found = finding_decode(
+        findings_find_at_sibling(sibling, FINDING_BRIDGE_CRASHING, span_from_text(name)));
     struct reason cause;
     if (is_cloned(admin, span_from_text(name))) {
         return;
     }
-    if (reported[0] != '\0') {
+    if (found.kind == FINDING_BRIDGE_CRASHING) {
         /* The text after a semicolon is the remark on a silence, which findings_report() adds again. */
-        reason_set(&cause, "%.*s", (int)strcspn(reported, ";"), reported);
+        reason_set(&cause, "%.*s", (int)strcspn(found.cause, ";"), found.cause);
     } else if (json_object_get(sibling, "findings") == NULL &&
                NOTED_LAST(
                    findings, finding_notes, span_from_text(name), .number = FINDING_BRIDGE_CRASHING)
@@ -97,8 +96,8 @@ check_sibling(struct admin_bridge *admin, const json_t *sibling)
     (void)findings_mark(findings, FINDING_BRIDGE_CRASHING, span_from_text(name));
     struct finding finding = { FINDING_BRIDGE_CRASHING, span_from_text(name), .cause = cause.text };
     /* The finding keeps the sibling's start, also for the rounds in which that sibling is down. */
-    if (verdict_since_of(found).ns != 0) {
-        uint64_t age_ns = wall_between(verdict_since_of(found), findings->now.wall);
+    if (found.since.ns != 0) {
+        uint64_t age_ns = wall_between(found.since, findings->now.wall);
         finding.since.ns = findings->now.mono.ns - min_u64(age_ns, findings->now.mono.ns - 1);
         findings_backdate(findings, &finding);
     }

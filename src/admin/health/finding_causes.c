@@ -9,7 +9,6 @@
  * hides other events.
  */
 #include "admin/health/findings.h"
-#include "admin/health/verdict.h"
 #include "admin/views/admin_bridge.h"
 
 /* A symptom can appear this long after its outage. */
@@ -17,14 +16,6 @@
 
 /* The delay of the default rule link-down. The finding does not know the alerts of rules. */
 #define LINK_DOWN_ALERT_S 60u
-
-enum scope {
-    SCOPE_ANY_LINK = 0,
-    SCOPE_LINK, /* without a link's name, of all links */
-    SCOPE_PARTNER,
-    SCOPE_SOME_FUNCTIONS,
-    SCOPE_FUNCTION, /* without a function's name, of those beyond the quota */
-};
 
 /* The notes of this file are read with NOTED_LATELY, so the order of the checks does not matter. */
 struct outage {
@@ -67,15 +58,15 @@ find_outage(const struct findings *findings, enum finding_kind kind, struct span
 }
 
 static struct outage
-find_in_scope(
-    const struct findings *findings, enum scope scope, struct span link, struct span function)
+find_in_scope(const struct findings *findings, enum finding_scope scope, struct span link,
+    struct span function)
 {
     return NOTED_LATELY(findings, scope_notes, link, .detail = function, .number = scope)->nearest;
 }
 
 static void
-add_to_scope(struct findings *findings, enum scope scope, struct span link, struct span function,
-    struct outage outage)
+add_to_scope(struct findings *findings, enum finding_scope scope, struct span link,
+    struct span function, struct outage outage)
 {
     struct scope_notes *notes =
         NOTE(findings, scope_notes, link, .detail = function, .number = scope);
@@ -119,14 +110,13 @@ note_outage(
     const struct outage outage = { true, has_alerted, finding->kind,
         round_notes_copy(&findings->notes, finding->subject) };
     *NOTE(findings, outage, finding->subject, .number = finding->kind) = outage;
+    enum finding_scope scope = finding_row(finding->kind)->explains;
     /* A lost function explains its own calls at any age. */
-    if (finding->kind == FINDING_FUNCTION_LOST) {
-        add_to_scope(findings, SCOPE_FUNCTION, finding->link, finding->function.name, outage);
+    if (scope == SCOPE_FUNCTION) {
+        add_to_scope(findings, scope, finding->link, finding->function.name, outage);
+        scope = SCOPE_SOME_FUNCTIONS;
     }
     if (is_new) {
-        enum scope scope = finding->kind == FINDING_FUNCTION_LOST         ? SCOPE_SOME_FUNCTIONS
-                           : finding->kind == FINDING_PARTNER_UNREACHABLE ? SCOPE_PARTNER
-                                                                          : SCOPE_LINK;
         add_to_scope(findings, SCOPE_ANY_LINK, SPAN_NONE, SPAN_NONE, outage);
         add_to_scope(findings, scope, finding->link, SPAN_NONE, outage);
     }
@@ -155,7 +145,7 @@ find_new_outage(
         symptom->kind == FINDING_CALLS_REFUSED || symptom->kind == FINDING_BREAKERS_OPEN;
     const struct {
         struct span link;
-        enum scope scope;
+        enum finding_scope scope;
         bool applies;
     } scopes[] = {
         /* A new process refuses calls before it knows their link. They have only this scope. */
@@ -246,7 +236,7 @@ findings_explain(struct findings *findings, const struct finding *finding,
     bool is_covered = finding->kind == FINDING_LINK_DOWN && finding->is_mild &&
                       findings_has_lasted(findings, finding, TIMER_COVERED, FINDINGS_AFTERMATH_S);
     /* An export that went with its import still explains the calls of its own link. */
-    if (row->is_outage &&
+    if (row->explains != SCOPE_NONE &&
         (cause == FINDING_KIND_COUNT || find_source_outage(findings, finding).exists) &&
         !is_intended && !is_covered) {
         note_outage(findings, finding, firing != NULL, true);
@@ -261,8 +251,7 @@ const char *
 findings_explain_breaker(struct findings *findings, const struct finding *finding)
 {
     const struct span name = finding->function.name;
-    if ((finding->kind == FINDING_FUNCTION_FAILING || finding->kind == FINDING_CALLS_REFUSED) &&
-        !finding->has_ended && name.size > 0) {
+    if (finding_row(finding->kind)->explains_breaker && !finding->has_ended && name.size > 0) {
         NOTE(findings, failing_function, name, .detail = finding->link)->finding_id =
             finding_row(finding->kind)->id;
     }
@@ -284,31 +273,28 @@ subject_in_id(struct span id, struct span rule)
 
 /* One sibling may carry a link's calls and another its topics, and only the first notices lost functions. */
 static void
-note_sibling_outage(struct admin_alerts *alerts, const json_t *sibling, const json_t *item)
+note_sibling_outage(
+    struct admin_alerts *alerts, const json_t *sibling, const struct finding_item *item)
 {
-    uint32_t kind = finding_kind_of(item);
-    enum finding_severity severity = finding_severity_of(item);
-    if (kind == FINDING_KIND_COUNT || !finding_row(kind)->is_outage ||
-        finding_row(kind)->impact != FINDING_TRAFFIC_FAILS || severity < FINDING_SEVERITY_WARNING) {
+    const struct finding_row *row = finding_row(item->kind);
+    if (row->explains == SCOPE_NONE || row->impact != FINDING_TRAFFIC_FAILS ||
+        item->severity < FINDING_SEVERITY_WARNING) {
         return;
     }
-    const struct finding outage = { (enum finding_kind)kind, admin_get_span(item, "subject"),
-        .link = admin_get_span(item, "link"), .function.name = admin_get_span(item, "function") };
-    const struct finding_row *row = finding_row(kind);
+    const struct finding outage = { item->kind, span_from_text(item->subject),
+        .link = span_from_text(item->link), .function.name = span_from_text(item->function) };
     const struct span rule = span_from_text(row->alert != NULL ? row->alert : row->id);
     const struct alert_fault fault = { .rule = rule,
-        .subject = subject_in_id(admin_get_span(item, "alert"), rule),
+        .subject = subject_in_id(span_from_text(item->alert), rule),
         .condition = row->condition,
         .severity = row->severity };
     if (outage.link.size == 0 || fault.subject.size == 0 || fault.condition == NULL) {
         return;
     }
     /* These kinds fail when their alert fires. One whose harm has stopped is a warning only if its alert fires. */
-    bool is_firing =
-        severity == FINDING_SEVERITY_FAILED || json_is_true(json_object_get(item, "stopped"));
+    bool is_firing = item->severity == FINDING_SEVERITY_FAILED || item->has_stopped;
     /* The sibling's start counts, since this bridge may see an old outage for the first time. */
-    bool is_new =
-        wall_between(verdict_since_of(item), alerts->findings.now.wall) < OUTAGE_NEW_S * SEC_NS;
+    bool is_new = wall_between(item->since, alerts->findings.now.wall) < OUTAGE_NEW_S * SEC_NS;
     /* An outage hides nothing if our webhook does not hear of it, or if it is acknowledged here. */
     bool is_unheard =
         (is_firing || !is_new) && admin_alerts_misses_webhook(alerts, sibling, &fault);
@@ -323,9 +309,9 @@ findings_note_sibling_outages(struct admin_bridge *admin)
 {
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
         const json_t *sibling = admin->siblings.slots[i].entry;
-        const json_t *list = json_object_get(sibling, "findings");
-        for (size_t at = 0; at < json_array_size(list); at++) {
-            note_sibling_outage(&admin->alerts, sibling, json_array_get(list, at));
+        struct finding_item item;
+        for (size_t at = 0; findings_next_at_sibling(sibling, &at, &item);) {
+            note_sibling_outage(&admin->alerts, sibling, &item);
         }
     }
 }

@@ -16,7 +16,7 @@ void
 findings_begin_round(struct findings *findings, struct now now)
 {
     json_memory_begin_task();
-    findings->next = (struct finding_results){ .list = json_array(),
+    findings->next = (struct finding_results){ .has_begun = true,
         .messages = json_object(),
         .acknowledged = json_object(),
         .runs = json_object() };
@@ -40,7 +40,6 @@ findings_resume_round(struct findings *findings, struct now now)
 static void
 release_results(struct finding_results *results)
 {
-    json_decref(results->list);
     json_decref(results->messages);
     json_decref(results->runs);
     json_decref(results->acknowledged);
@@ -59,6 +58,12 @@ static struct span
 subject_of(const struct admin_bridge *admin, const struct finding *finding)
 {
     return finding->subject.size > 0 ? finding->subject : admin->name;
+}
+
+static enum finding_party
+party_of(const struct finding *finding)
+{
+    return finding->party != PARTY_OF_ROW ? finding->party : finding_row(finding->kind)->party;
 }
 
 /* An alert for lasting harm stays pending once the harm has stopped. It fires if the harm returns. */
@@ -147,26 +152,10 @@ find_start(struct admin_bridge *admin, const struct finding *finding)
         since, earlier_ns > 0 ? (struct instant){ started.mono.ns - earlier_ns } : alert->since);
 }
 
-/* The members that the verdict is made of. */
-static json_t *
-describe_fault(struct admin_bridge *admin, const struct finding *finding)
+static const char *
+keep(struct findings *findings, struct span text)
 {
-    const struct findings *findings = &admin->alerts.findings;
-    const struct finding_row *row = finding_row(finding->kind);
-    const struct finding_function *function = &finding->function;
-    const struct instant since = find_start(admin, finding);
-    const struct wall since_at = { findings->now.wall.ns -
-                                   (int64_t)instant_between(since, findings->now.mono) };
-    return json_pack("{s:s,s:o,s:o,s:b,s:o,s:s?,s:o,s:o,s:b,s:o,s:o,s:o}", "party",
-        finding_party_name(finding->party != PARTY_OF_ROW ? finding->party : row->party),
-        "party_link", admin_text_or_null(finding->party_link), "since",
-        since_at.ns > 0 ? admin_time(since_at) : json_null(), "covered",
-        finding->is_mild && row->is_outage, "function", admin_text_or_null(function->name),
-        "direction", function->direction, "error_type", admin_string_or_null(function->error_type),
-        "function_count", function->count > 0 ? admin_u64(function->count) : json_null(), "stopped",
-        finding->has_ended, "origin", admin_text_or_null(finding->origin), "topic",
-        admin_text_or_null(finding->topic), "party_federation",
-        admin_text_or_null(finding->party_federation));
+    return (const char *)round_notes_copy(&findings->notes, text).data;
 }
 
 static void
@@ -175,27 +164,43 @@ append(struct admin_bridge *admin, const struct finding *finding, const struct a
 {
     struct findings *findings = &admin->alerts.findings;
     const struct finding_row *row = finding_row(finding->kind);
+    const struct finding_function *function = &finding->function;
+    int64_t since_ns = findings->now.wall.ns -
+                       (int64_t)instant_between(find_start(admin, finding), findings->now.mono);
     struct reason cause;
+    struct reason runbook;
     reason_set(&cause, "%s%s", finding->cause, finding->has_ended ? "; that has stopped" : "");
     if (explained_by != NULL && strcmp(explained_by, FINDING_SILENCED) == 0) {
         reason_add(&cause, "; this is silenced (see mpregctl silence)");
     }
-    json_t *item = json_pack("{s:s,s:o,s:o,s:o,s:s,s:s,s:o,s:o,s:s+,s:o,s:s?,s:b}", "id", row->id,
-        "bridge", admin_text(admin->name), "subject", admin_text(subject_of(admin, finding)),
-        "link", admin_text_or_null(finding->link), "severity", finding_severity_name(severity),
-        "group", row->group, "cause", admin_string(cause.text), "remedy",
-        admin_string(finding->remedy != NULL ? finding->remedy : row->remedy), "runbook",
-        "docs/runbook/symptoms.md#", row->runbook, "alert",
-        admin_string_or_null(alert == NULL ? NULL : alert->id), "explained_by", explained_by,
-        "uncovered", finding->is_uncovered);
-    (void)json_object_update_new(item, describe_fault(admin, finding));
-    (void)json_object_set_new(item, "uncertain", json_boolean(finding->is_uncertain));
-    if (finding->function.error_message != NULL) {
-        (void)json_object_set_new(findings->next.messages, admin_get_text(item, "subject"),
-            json_pack("{s:o}", admin_get_text(item, "error_type"),
-                admin_string(finding->function.error_message)));
+    reason_set(&runbook, "docs/runbook/symptoms.md#%s", row->runbook);
+    const struct finding_item item = { finding->kind, severity, party_of(finding), finding->code,
+        /* Siblings get milliseconds, and must put the findings into the same order. */
+        .since = { since_ns > 0 ? since_ns - since_ns % (int64_t)MS_NS : 0 }, .id = row->id,
+        .bridge = keep(findings, admin->name),
+        .subject = keep(findings, subject_of(admin, finding)),
+        .link = keep(findings, finding->link), .party_link = keep(findings, finding->party_link),
+        .party_federation = keep(findings, finding->party_federation),
+        .origin = keep(findings, finding->origin), .topic = keep(findings, finding->topic),
+        .function = keep(findings, function->name),
+        .direction = function->direction != NULL ? function->direction : "",
+        .error_type = keep(findings, span_from_text(function->error_type)),
+        .rule_id = keep(findings, finding->rule_id),
+        .alert = alert != NULL ? keep(findings, span_from_text(alert->id)) : "",
+        .explained_by = explained_by != NULL ? explained_by : "",
+        .cause = keep(findings, span_from_text(cause.text)),
+        .remedy =
+            finding->remedy != NULL ? keep(findings, span_from_text(finding->remedy)) : row->remedy,
+        .group = row->group, .runbook = keep(findings, span_from_text(runbook.text)),
+        .function_count = function->count,
+        .is_covered = finding->is_mild && row->explains != SCOPE_NONE,
+        .is_uncovered = finding->is_uncovered, .is_uncertain = finding->is_uncertain,
+        .has_stopped = finding->has_ended };
+    *NOTE(findings, finding_item, SPAN_NONE, .number = findings->next.item_count++) = item;
+    if (function->error_message != NULL) {
+        (void)json_object_set_new(findings->next.messages, item.subject,
+            json_pack("{s:o}", item.error_type, admin_string(function->error_message)));
     }
-    (void)json_array_append_new(findings->next.list, item);
 }
 
 bool
@@ -309,23 +314,18 @@ keep_pending(struct admin_bridge *admin, const struct finding *finding, struct a
     }
 }
 
-/*
- * A fault that has changed its form must not look resolved, so its former alert stays while the new one is pending. A server's fault
- * can get worse. A partner's report begins when its last topic for us stops, and ends when another of its bridges takes over.
- */
+/* A fault that has changed its form must not look resolved. Of the faults of topics, only that of one topic at the partner's bridge changes it. */
 static void
 keep_former_alert(struct admin_bridge *admin, struct finding finding)
 {
+    const struct finding_row *row = finding_row(finding.kind);
     struct alert_fault fault;
-    if (finding.kind >= FINDING_MEMBER_DISCONNECTED && finding.kind < FINDING_SERVER_NOT_DIALED) {
-        finding.kind = FINDING_SERVER_NOT_DIALED;
-    } else if (finding.kind == FINDING_TOPICS_STOPPED && finding.party == PARTY_PARTNER_BRIDGE) {
-        finding.kind = FINDING_PARTNER_TOPICS_FAILING;
-    } else if (finding.kind == FINDING_PARTNER_TOPICS_FAILING && finding.topic.size > 0) {
-        finding.kind = FINDING_TOPICS_STOPPED;
-    } else {
+    if (row->succeeds == 0 ||
+        (row->harm == HARM_TOPICS &&
+            (finding.topic.size == 0 || party_of(&finding) != PARTY_PARTNER_BRIDGE))) {
         return;
     }
+    finding.kind = row->succeeds;
     if (describe_alert(admin, &finding, &fault, NULL) &&
         alert_book_find_firing(&admin->alerts.book, &fault) != NULL) {
         (void)alert_book_tell(&admin->alerts.book, &fault, admin->alerts.findings.now);
@@ -360,8 +360,7 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     fault.item = is_inhibited                   ? SPAN_NONE
                  : finding->alert_item.size > 0 ? finding->alert_item
                                                 : finding->topic;
-    fault.item_cause =
-        finding->party != PARTY_OF_ROW ? finding->party : finding_row(finding->kind)->party;
+    fault.item_cause = party_of(finding);
     fault.is_item_known = findings_may_be_restored(admin);
     /* A stopped topic has a delay only while its way is open: after a fault, or between two breaks. */
     fault.is_item_leaving = finding_row(finding->kind)->harm == HARM_TOPICS &&
@@ -489,14 +488,14 @@ findings_end_round(struct admin_bridge *admin)
     }
     release_results(&findings->shown);
     findings->shown = findings->next;
-    findings->next = (struct finding_results){ .list = NULL };
+    findings->next = (struct finding_results){};
 }
 
-json_t *
-findings_list(const struct findings *findings)
+const struct note_set *
+findings_shown(const struct findings *findings)
 {
     if (findings->shown.is_incomplete) {
         json_memory_fail();
     }
-    return findings->shown.list;
+    return &findings->notes.last;
 }

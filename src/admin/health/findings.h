@@ -3,7 +3,9 @@
  * findings.h - what is wrong with a running bridge: the list that doctor, the web page, the built-in alerts, the monitoring pages
  * and Prometheus show.
  *
- * Each round of the alerts builds the list anew. Readers see it once the round has ended.
+ *     checks -> struct finding -> struct finding_item -> verdict, JSON, metric, alert
+ *
+ * Each round of the alerts builds the list anew. Readers see it once the round has ended. Decisions go by codes; texts are only shown.
  * findings_table.c has one row for each kind. To add a kind, add its enum value and
  * its row, call findings_report() in a round, and list it in docs/reference/findings.md. To page for it, add it to a rule of
  * deploy/prometheus/alerts.yaml.
@@ -15,12 +17,14 @@
 #include "admin/alerts/alert_book.h"
 #include "admin/common/admin_metrics.h"
 #include "admin/common/counter_log.h"
+#include "core/conn_cause.h"
 
 struct admin_bridge;
 struct admin_link;
 struct admin_state;
 struct backlog_view;
 struct bridge_link_stats;
+struct link_session_stats;
 
 /* Harm that is more recent than this still goes on. */
 #define FINDINGS_PRESENT_S 10u
@@ -118,6 +122,9 @@ enum finding_kind {
 };
 #define FINDING_KIND_COUNT (FINDING_LOG_LINES_DROPPED + 1)
 
+/* The kind of a sibling's finding whose id comes from a later version. Its row is that of a plain warning. */
+#define FINDING_UNKNOWN ((enum finding_kind)FINDING_KIND_COUNT)
+
 enum finding_impact {
     FINDING_NOTE = 0, /* worth knowing, but nothing is harmed */
     FINDING_WARNING,
@@ -136,8 +143,41 @@ enum finding_party {
 };
 
 const char *finding_party_name(enum finding_party party);
-/* The party of an item of /v1/findings. If it names none, the row's applies. */
-enum finding_party finding_party_of(const json_t *item);
+
+/* The causes that bear on who has the fault. */
+enum finding_cause {
+    CAUSE_OTHER = 0,
+    CAUSE_UNTRUSTED,           /* one end does not trust the authority of a certificate */
+    CAUSE_INVALID_CERTIFICATE, /* it has expired, is not valid yet, or is revoked */
+    CAUSE_JUST_STARTED,        /* the link may only wait for its first dial */
+    CAUSE_NO_SUBSCRIBER,       /* the partner has told this bridge that it has none for a backlog */
+};
+
+/* Whose certificate was refused. The end that refuses it may be wrong too, and neither end can tell. */
+enum finding_side {
+    SIDE_NONE = 0,
+    SIDE_OURS,
+    SIDE_PARTNER,
+};
+
+struct finding_code {
+    enum finding_cause cause;
+    enum finding_side side;
+};
+
+/* The code of a failed connection. `is_far`: the far side has refused or ended it. */
+struct finding_code finding_code_of(enum conn_cause cause, bool is_far);
+
+/* The symptoms that an outage explains: those in this part of the traffic. */
+enum finding_scope {
+    SCOPE_NONE = 0, /* it is no outage */
+    SCOPE_LINK,     /* of its link, or without a link of all */
+    SCOPE_PARTNER,  /* likewise, and also what the partner's cluster has shown itself */
+    SCOPE_FUNCTION, /* of its function; without a name, of the functions beyond the quota */
+    /* No row has these two. finding_causes.c derives them from the others. */
+    SCOPE_SOME_FUNCTIONS,
+    SCOPE_ANY_LINK,
+};
 
 /* The traffic that a finding affects, as the verdict names it. */
 enum finding_harm {
@@ -169,8 +209,16 @@ struct finding_row {
     enum finding_harm harm;
     const char *remedy; /* for a finding without its own */
     /* A symptom raises no alert while an outage of an earlier kind explains it (finding_causes.c). */
-    bool is_outage; /* of its link, or without a link of all */
+    enum finding_scope explains;
     bool is_symptom;
+    bool
+        explains_breaker; /* of its function, but only in the list: Prometheus alerts for the breaker */
+    /* The fault may be that of this kind in another form, so that alert stays while its own is pending. 0: none. */
+    enum finding_kind succeeds;
+    /* For the verdict. */
+    const char *headline; /* in place of a harm; or NULL */
+    bool is_urgent;       /* lost redundancy must not hide it, although it is only a warning */
+    bool impairs_link;
     bool is_about_bridge; /* its subject is the bridge that has the fault, which may be a sibling */
     /* The built-in alert; without a condition there is none. */
     const char *alert; /* NULL: its name is `id` */
@@ -183,15 +231,8 @@ struct finding_row {
 
 const struct finding_row *finding_row(enum finding_kind kind);
 
-/* Whether an item of /v1/findings is a `link-down` that may only wait for the first dial after a start. */
-bool finding_is_of_start(const json_t *item);
-#define FINDING_JUST_STARTED "has just started" /* the words in its cause that say so */
-
 /* How long a new process can need to find the fault of a built-in alert. 0: no longer than its links need to come up. */
 uint64_t findings_time_to_find_ns(struct span alert_name);
-
-/* The kind of an item of /v1/findings. FINDING_KIND_COUNT: an id of a later version. */
-uint32_t finding_kind_of(const json_t *item);
 
 /* The function that a finding is about. */
 struct finding_function {
@@ -207,7 +248,9 @@ struct finding_function {
 struct finding {
     enum finding_kind kind;
     struct span subject; /* empty: this bridge */
-    const char *cause;
+    const char *cause;   /* in words */
+    struct finding_code code;
+    struct span rule_id;    /* of its backlog; or empty */
     const char *remedy;     /* NULL: that of the row */
     struct span link;       /* empty: it concerns no single link */
     bool is_mild;           /* a warning whatever its row says, as when a sibling has taken over */
@@ -245,19 +288,37 @@ enum finding_severity {
 #define FINDING_SEVERITY_COUNT (FINDING_SEVERITY_FAILED + 1)
 
 const char *finding_severity_name(enum finding_severity severity);
-/* The severity of an item of /v1/findings. An unknown name, as from a newer sibling, counts as a warning. */
-enum finding_severity finding_severity_of(const json_t *item);
+
+/* A finding as it is listed, by this bridge or a sibling. The members are those of /v1/findings. An absent text is "". */
+struct finding_item {
+    enum finding_kind kind;
+    enum finding_severity severity;
+    enum finding_party party;
+    struct finding_code code;
+    struct wall since; /* .ns 0: unknown */
+    const char *id, *bridge, *subject, *link, *party_link, *party_federation, *origin, *topic;
+    const char *function, *direction, *error_type, *rule_id, *alert, *explained_by;
+    const char *cause, *remedy, *group, *runbook; /* only for display */
+    uint32_t function_count;
+    bool is_covered, is_uncovered, is_uncertain, has_stopped;
+    /* In a merged list: the next finding, and the chain of the same one on further bridges. */
+    struct finding_item *next, *also_on;
+};
+
+/* Visit this bridge's findings of the last round. */
+#define FINDINGS_EACH(item_, findings_) NOTES_EACH (finding_item, item_, findings_shown(findings_))
 
 /* Further findings of one kind and severity are only counted. */
 #define FINDINGS_OF_KIND_MAX 20u
 
 /* The result of one round. */
 struct finding_results {
-    json_t *list;         /* the items of /v1/findings that are about this bridge */
+    uint32_t item_count;  /* of the notes of the type finding_item */
     json_t *messages;     /* {subject: {error type: message}} of the listed functions */
     json_t *runs;         /* for the siblings; admin/health/ledger_findings.c */
     json_t *acknowledged; /* for the siblings: {key of a loss: for how many ms}; flow_losses.c */
     uint32_t counts[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
+    bool has_begun;
     bool is_incomplete; /* the round has lacked memory */
 };
 
@@ -301,6 +362,8 @@ struct link_notes {
         unread_until;        /* the partner's report of losses is our missing subscriber's fault */
     struct span lost_origin; /* of such flows, once it is cut off there too */
     struct instant down_at;  /* the last round in which it was down or silent */
+    struct span down_cause;  /* of its `link-down`; empty: it has none */
+    bool is_covered;         /* that finding is mild */
 };
 
 /* By the member's URL. */
@@ -387,6 +450,7 @@ struct link_outage {
     struct instant since;     /* when its traffic stopped; .ns 0: something else has carried that */
     struct instant until;
     struct span refused_dial; /* the error of the dial that has decided the party; or empty */
+    struct finding_code dial_code;
 };
 
 const struct link_outage *findings_last_outage(const struct findings *findings, struct span link);
@@ -395,17 +459,14 @@ const struct link_outage *findings_last_outage(const struct findings *findings, 
 bool findings_is_link_down(const struct findings *findings, const struct bridge_link_stats *link);
 /* Whether such a link has a connection again. */
 bool findings_is_link_returning(const struct bridge_link_stats *link);
-/* The state of such a link, for "link eu is …". */
-const char *findings_name_down_state(const struct bridge_link_stats *link);
 
-/* For a link that is down: add a recent dial of the partner that has failed over a certificate, and our files that are expired or unusable. */
-void findings_add_certificate_faults(
-    struct reason *text, const struct admin_bridge *admin, const struct bridge_link_stats *link);
+/* The code of the session's last end. */
+struct finding_code findings_code_of_end(const struct link_session_stats *stats);
 
 void findings_end_round(struct admin_bridge *admin);
 
-/* The list of the last round, borrowed. If that round has lacked memory, this fails the task (json_memory.h). */
-json_t *findings_list(const struct findings *findings);
+/* The notes of the last round. If that round has lacked memory, this fails the task (json_memory.h). */
+const struct note_set *findings_shown(const struct findings *findings);
 void findings_destroy(struct findings *findings);
 
 /* finding_memory.c: since when each round has asked this for the finding. */
@@ -502,12 +563,19 @@ void findings_report_clock(
 /* /v1/findings, with those of siblings; `self` is a struct admin_bridge. */
 void findings_serve(void *self, const struct admin_call *call);
 
-/* findings_merge.c: copies of the findings of this bridge and its siblings, causes first. */
-json_t *findings_merge(const struct admin_bridge *admin);
-
-/* An item of the findings in a sibling's entry; or NULL. */
+/* findings_json.c: an item of /v1/findings, and those of this bridge alone. */
+json_t *finding_encode(const struct finding_item *item);
+json_t *findings_encode_own(const struct findings *findings);
+/* The texts borrow from `json`. NULL gives a warning of an unknown kind, without texts. */
+struct finding_item finding_decode(const json_t *json);
+/* Decode the finding at *cursor in a sibling's entry, and advance. false: there are no more. */
+bool findings_next_at_sibling(const json_t *entry, size_t *cursor, struct finding_item *item);
+/* An item of the findings in a sibling's entry, for finding_decode(); or NULL. */
 const json_t *findings_find_at_sibling(
     const json_t *entry, enum finding_kind kind, struct span subject);
+
+/* findings_merge.c: the findings of this bridge and its siblings as items of /v1/findings, causes first. */
+json_t *findings_encode_all(const struct admin_bridge *admin);
 
 /* verdict_describe() for those findings. Error messages need `token`, which may be NULL. */
 json_t *findings_describe_verdict(

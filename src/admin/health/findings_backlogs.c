@@ -23,6 +23,7 @@ report(struct admin_bridge *admin, const struct admin_link *link, struct finding
         finding.cause);
     finding.subject = finding.link = link->stats.name;
     finding.cause = cause.text;
+    finding.rule_id = rule_id;
     findings_report(admin, &finding);
 }
 
@@ -40,20 +41,16 @@ has_publications_at_risk(const struct admin_link *link)
 
 /*
  * Whether the sibling's own backlog lacks a subscriber. Its `party` cannot tell: a sibling that does not send copies that, so two
- * of them would confirm each other for ever.
+ * of them would confirm each other for ever. A sibling of 0.8.0 names no rule, so its finding counts for all rules of the link.
  */
 static bool
 is_unread_at_sibling(const json_t *entry, struct span link, struct span rule_id)
 {
-    const json_t *list = json_object_get(entry, "findings");
-    struct reason rule;
-    reason_set(&rule, ", rule %.*s: ", SPAN_ARGS(rule_id));
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *finding = json_array_get(list, i);
-        const char *cause = admin_get_text(finding, "cause");
-        if (finding_kind_of(finding) == FINDING_BACKLOG_FILLING &&
-            span_equal(admin_get_span(finding, "subject"), link) &&
-            strstr(cause, rule.text) != NULL && strstr(cause, ADMIN_NO_SUBSCRIBER_TEXT) != NULL) {
+    struct finding_item item;
+    for (size_t at = 0; findings_next_at_sibling(entry, &at, &item);) {
+        if (item.kind == FINDING_BACKLOG_FILLING && item.code.cause == CAUSE_NO_SUBSCRIBER &&
+            span_is(link, item.subject) &&
+            (item.rule_id[0] == '\0' || span_is(rule_id, item.rule_id))) {
             return true;
         }
     }
@@ -120,14 +117,14 @@ check_stream(
         report(admin, link,
             (struct finding){ FINDING_BACKLOG_NOT_STORED, .cause = cause.text,
                 /* Publications wait in memory for a slow disk, and a loss has its own alert. */
-                .alert_delay_s = strcmp(fault, KEEP_SLOW_DISK_TEXT) == 0 ? FINDINGS_AFTERMATH_S : 0,
+                .alert_delay_s = stream->is_disk_slow ? FINDINGS_AFTERMATH_S : 0,
                 .remedy = "free or repair the disk of state_dir; the bridge tries again by itself, "
                           "and a restart would lose what is not stored" },
             stream->rule_id);
     }
     if (admin_backlog_used_percent(stream) >= FILLING_PERCENT) {
         bool is_unread = findings_is_backlog_unread(link, stream);
-        /* A bridge that does not send must not use the words by which is_unread_at_sibling() knows one that does. */
+        /* A bridge that does not send must not use the words by which a sibling of 0.8.0 knows one that does. */
         const char *state = is_unread && stream->state == KEEP_NO_CARRIER
                                 ? "waits: nobody in the partner's cluster reads it"
                                 : admin_backlog_describe_state(link, stream);
@@ -136,6 +133,7 @@ check_stream(
             " %% of keep.size or keep.for (%s)",
             stream->books.waiting, admin_backlog_used_percent(stream), state);
         struct finding finding = { FINDING_BACKLOG_FILLING, .cause = cause.text,
+            .code.cause = stream->state == KEEP_NO_SUBSCRIBER ? CAUSE_NO_SUBSCRIBER : CAUSE_OTHER,
             .alert_item = stream->rule_id,
             .party = party_of_filling(admin, link, stream, is_unread) };
         if (is_unread) {

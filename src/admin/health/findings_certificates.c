@@ -178,7 +178,8 @@ report_outdated(void *owner, const char *link, const char *bridge)
         link, bridge);
     findings_report(
         owner, &(struct finding){ FINDING_CERTIFICATE_NOT_ACCEPTED, span_from_text(link),
-                   .cause = cause.text, .link = span_from_text(link) });
+                   .cause = cause.text, .code = { CAUSE_UNTRUSTED, SIDE_OURS },
+                   .link = span_from_text(link) });
 }
 
 /* Report each link whose own certificate is refused, and that has an earlier one or is up with `tls.cert_file`. Otherwise `link-down` names the file. */

@@ -94,12 +94,11 @@ has_open_link(const struct admin_bridge *admin, struct span name)
 
 /* Whether a sibling's finding says that it lacks the imports of a link. One that is closed here too is no loss. */
 static bool
-lacks_imports(const struct admin_bridge *admin, const json_t *finding)
+lacks_imports(const struct admin_bridge *admin, const struct finding_item *finding)
 {
-    const struct span id = admin_get_span(finding, "id");
-    return span_is(id, finding_row(FINDING_LINK_DOWN)->id) ||
-           (span_is(id, finding_row(FINDING_LINK_CLOSED)->id) &&
-               has_open_link(admin, admin_get_span(finding, "link")));
+    return finding->kind == FINDING_LINK_DOWN ||
+           (finding->kind == FINDING_LINK_CLOSED &&
+               has_open_link(admin, span_from_text(finding->link)));
 }
 
 /* Whether a sibling that has taken over also has this bridge's imports: the same partners and policies, and their links up. */
@@ -108,9 +107,10 @@ siblings_have_imports(const struct admin_bridge *admin)
 {
     bool has_all = json_array_size(admin->siblings.differences) == 0;
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        const json_t *list = json_object_get(admin->siblings.slots[i].entry, "findings");
-        for (size_t k = 0; k < json_array_size(list); k++) {
-            has_all = has_all && !lacks_imports(admin, json_array_get(list, k));
+        struct finding_item finding;
+        for (size_t at = 0;
+             has_all && findings_next_at_sibling(admin->siblings.slots[i].entry, &at, &finding);) {
+            has_all = !lacks_imports(admin, &finding);
         }
     }
     return has_all;
@@ -532,6 +532,7 @@ check_sibling(struct admin_bridge *admin, const struct admin_sibling *sibling)
                    findings_has_expired_certificate(&admin->alerts.findings, SPAN(""));
     findings_report(admin,
         &(struct finding){ FINDING_SIBLING_UNREACHABLE, span_from_text(name), .cause = cause.text,
+            .code.cause = finding_code_of(sibling->refusal.cause, false).cause,
             .remedy = remedy.text, .party_link = is_ours ? admin->name : SPAN_NONE });
 }
 

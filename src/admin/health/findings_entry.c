@@ -3,7 +3,6 @@
 #include "admin/health/findings.h"
 #include "admin/views/admin_bridge.h"
 #include "core/wire/node_url.h"
-#include "core/wire/self_query.h"
 #include "host/link/link_remedy.h"
 
 /* The error of a dial begins with "URL: ", which the finding has named already. */
@@ -49,9 +48,8 @@ findings_address_remedy(const struct member_node *node, const struct member_conf
     for (uint32_t i = 0; i < node->addresses->count; i++) {
         const struct address *address = &node->addresses->items[i];
         bool is_secure = node_url_is_secure(peer_text_span(&address->url));
-        withholds_id |=
-            admin_contains(peer_text_span(&address->error), dialect_label(BUILT_IN_CLUSTER_MAP_V2));
-        turns_away |= span_is(peer_text_span(&address->error), MEMBER_DIAL_TURNED_AWAY);
+        withholds_id |= address->result == ADDRESS_WITHHOLDS_ID;
+        turns_away |= address->result == ADDRESS_TURNED_AWAY;
         has_tls_address |= is_secure;
         has_plain_address |= !is_secure && !address->is_shared;
     }
@@ -89,30 +87,23 @@ findings_address_remedy(const struct member_node *node, const struct member_conf
 
 #define FOREIGN_SEED_REMEDY "correct cluster.cluster_id or cluster.seeds, and restart the bridge"
 
-/* Whether the seed has answered, and the bridge has refused it (core/member/peers/isolation.c). */
-static bool
-is_of_other_cluster(const char *error)
-{
-    return strstr(error, "belongs to another federation") != NULL;
-}
-
 /* Whether either end has refused the other for its cluster_id. */
 static bool
-has_other_cluster_id(const char *error)
+has_other_cluster_id(const struct member_seed *seed)
 {
-    return is_of_other_cluster(error) || strstr(error, "cluster_id mismatch") != NULL;
+    return seed->end == DIAL_END_STRANGER || seed->end == DIAL_END_REFUSED_ID;
 }
 
 static struct reason
-seed_remedy(const char *error, bool has_joined)
+seed_remedy(const struct member_seed *seed, const char *error, bool has_joined)
 {
     struct reason remedy = link_remedy_of_seed(error);
-    if (strcmp(error, MEMBER_DIAL_TURNED_AWAY) == 0) {
+    if (seed->end == DIAL_END_TURNED_AWAY) {
         reason_set(&remedy, TOKEN_REMEDY);
     } else if (has_joined) {
         reason_set(&remedy, "start that server or node, or replace it in cluster.seeds: "
                             "docs/tasks/seeds.md#replace-a-seed");
-    } else if (is_of_other_cluster(error)) {
+    } else if (seed->end == DIAL_END_STRANGER) {
         reason_set(&remedy, FOREIGN_SEED_REMEDY);
     } else if (error[0] == '\0') {
         reason_set(&remedy, "%s", finding_row(FINDING_SEED_NOT_JOINED)->remedy);
@@ -127,8 +118,7 @@ findings_blame_foreign_seed(
     const struct member *member = bridge_member(admin->bridge);
     struct member_seed seed;
     for (size_t cursor = 0; member_next_missing_seed(member, &cursor, &seed);) {
-        const struct reason error = without_url(seed.reason, seed.url);
-        if (has_other_cluster_id(error.text)) {
+        if (has_other_cluster_id(&seed)) {
             reason_set(cause, "%s; the seed %.*s has another cluster_id than this bridge",
                 finding->cause, SPAN_ARGS(seed.url));
             finding->cause = cause->text;
@@ -136,7 +126,7 @@ findings_blame_foreign_seed(
             finding->party = PARTY_BRIDGE;
             return;
         }
-        if (span_is(seed.reason, MEMBER_DIAL_TURNED_AWAY)) {
+        if (seed.end == DIAL_END_TURNED_AWAY) {
             finding->remedy = TOKEN_REMEDY;
         }
     }
@@ -149,14 +139,14 @@ check_seeds(struct admin_bridge *admin)
     struct member_seed seed;
     for (size_t cursor = 0; member_next_missing_seed(member, &cursor, &seed);) {
         const struct reason error = without_url(seed.reason, seed.url);
-        const struct reason remedy = seed_remedy(error.text, member_has_provider(member));
+        const struct reason remedy = seed_remedy(&seed, error.text, member_has_provider(member));
         struct reason cause;
         reason_set(&cause, "this bridge has not joined the seed %.*s: %s", SPAN_ARGS(seed.url),
-            is_of_other_cluster(error.text) ? "it has another cluster_id" : error.text);
+            seed.end == DIAL_END_STRANGER ? "it has another cluster_id" : error.text);
         findings_report(
             admin, &(struct finding){ FINDING_SEED_NOT_JOINED, seed.url, .cause = cause.text,
                        .remedy = remedy.text,
-                       .party = has_other_cluster_id(error.text) ? PARTY_BRIDGE : PARTY_OF_ROW });
+                       .party = has_other_cluster_id(&seed) ? PARTY_BRIDGE : PARTY_OF_ROW });
     }
 }
 

@@ -107,40 +107,78 @@ find_file_fault(const struct admin_bridge *admin, const struct bridge_link_stats
     return tls == NULL ? NULL : tls_context_link_fatal_fault(tls, session_name_link(link->name));
 }
 
-/*
- * The result of find_file_fault(), unless it is an expired list or `text` names it already; else NULL.
- * Only the start of the fault is compared, since a session cuts a long error.
- */
+/* The result of find_file_fault(), unless it is an expired list or the session's error names it already; else NULL. */
 static const char *
 find_unnamed_fault(
-    const struct admin_bridge *admin, const struct bridge_link_stats *link, const char *text)
+    const struct admin_bridge *admin, const struct bridge_link_stats *link, enum conn_cause named)
 {
-    const char *fault = find_file_fault(admin, link);
-    struct reason start;
-    reason_set(&start, "%.32s", fault == NULL ? "" : fault);
-    return has_expired_list(admin, link) || strstr(text, start.text) != NULL ? NULL : fault;
+    bool is_named = named == CONN_CAUSE_OWN_CERTIFICATE || named == CONN_CAUSE_AUTHORITY_FILE ||
+                    named == CONN_CAUSE_REVOCATION_LIST;
+    return has_expired_list(admin, link) || is_named ? NULL : find_file_fault(admin, link);
 }
 
-void
-findings_add_certificate_faults(
-    struct reason *text, const struct admin_bridge *admin, const struct bridge_link_stats *link)
+struct finding_code
+finding_code_of(enum conn_cause cause, bool is_far)
 {
-    const struct refused_dial *dial = find_refused_dial(admin, link);
+    enum finding_side side =
+        is_far || cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER ? SIDE_OURS : SIDE_PARTNER;
+    if (cause == CONN_CAUSE_UNTRUSTED || cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER) {
+        return (struct finding_code){ CAUSE_UNTRUSTED, side };
+    }
+    return conn_cause_is_invalid_certificate(cause)
+               ? (struct finding_code){ CAUSE_INVALID_CERTIFICATE, side }
+               : (struct finding_code){};
+}
+
+static bool
+is_ended_far(const struct link_session_stats *stats)
+{
+    return stats->ended_far || (stats->has_dial_failed && stats->is_dial_refused_far);
+}
+
+struct finding_code
+findings_code_of_end(const struct link_session_stats *stats)
+{
+    return finding_code_of(stats->last_cause, is_ended_far(stats));
+}
+
+/* The cause that this bridge has found itself at the session's end, or at the refused dial. `dial` may be NULL. */
+static enum conn_cause
+own_cause_of(const struct bridge_link_stats *link, const struct refused_dial *dial)
+{
+    bool is_far = dial != NULL ? dial->is_by_peer : is_ended_far(link->session);
+    return is_far ? CONN_CAUSE_NONE : dial != NULL ? dial->cause : link->session->last_cause;
+}
+
+/* Add a recent dial of the partner that has failed over a certificate, and our files that are expired or unusable. Returns the code of all that. */
+static struct finding_code
+add_certificate_faults(struct reason *text, const struct admin_bridge *admin,
+    const struct bridge_link_stats *link, const struct refused_dial *dial)
+{
+    struct finding_code code = dial != NULL ? finding_code_of(dial->cause, dial->is_by_peer)
+                                            : findings_code_of_end(link->session);
+    enum conn_cause named = own_cause_of(link, dial);
+    const char *fault = find_unnamed_fault(admin, link, named);
     if (dial != NULL) {
         reason_add(text, "; at a recent dial of this bridge, in the partner's name: %s",
             dial->reason.text);
     }
-    if (findings_has_expired_certificate(&admin->alerts.findings, link->name) &&
-        strstr(text->text, "our certificate has expired") == NULL) {
-        reason_add(text, "; our certificate has expired, or its authority has");
+    if (findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
+        bool is_named = code.cause == CAUSE_INVALID_CERTIFICATE && code.side == SIDE_OURS;
+        reason_add(
+            text, "%s", is_named ? "" : "; our certificate has expired, or its authority has");
+        code = (struct finding_code){ CAUSE_INVALID_CERTIFICATE, SIDE_OURS };
     }
-    if (has_expired_list(admin, link) && strstr(text->text, "CRL has expired") == NULL) {
-        reason_add(text, "; a CRL in our crl_file has expired");
+    if (has_expired_list(admin, link)) {
+        reason_add(text, "%s",
+            named == CONN_CAUSE_REVOCATION_LIST ? "" : "; a CRL in our crl_file has expired");
+        /* With that list, we refuse any certificate. */
+        code = code.side == SIDE_PARTNER ? (struct finding_code){} : code;
     }
-    const char *fault = find_unnamed_fault(admin, link, text->text);
     if (fault != NULL) {
         reason_add(text, "; a file of ours is unusable: %s", fault);
     }
+    return code;
 }
 
 static enum finding_party
@@ -227,13 +265,6 @@ findings_is_link_returning(const struct bridge_link_stats *link)
     return link->state == LINK_GREETING || link->state == LINK_SYNCING || link->state == LINK_UP;
 }
 
-const char *
-findings_name_down_state(const struct bridge_link_stats *link)
-{
-    return link->state == LINK_UP ? "up only for moments"
-                                  : bridge_link_view_name(bridge_link_view(link));
-}
-
 /* The remedy of `link-down`. `dial` is the result of find_refused_dial(). */
 static struct reason
 choose_remedy(const struct admin_bridge *admin, const struct bridge_link_stats *link,
@@ -248,7 +279,7 @@ choose_remedy(const struct admin_bridge *admin, const struct bridge_link_stats *
     } else if (bridge_link_view(link) == BRIDGE_LINK_DRAINING) {
         remedy = "wait until it is drained; mpregctl topics on the bridge that drains says what a "
                  "backlog waits for";
-    } else if (find_unnamed_fault(admin, link, link->session->last_reason) != NULL) {
+    } else if (find_unnamed_fault(admin, link, own_cause_of(link, NULL)) != NULL) {
         remedy = "repair that file; the bridge takes it by itself";
     } else if (dial != NULL) {
         prefix = "if the partner confirms that dial: ";
@@ -278,19 +309,24 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     const char *error = drains ? "it waits for its calls, or for publications that a sibling lacks"
                                : link->session->last_reason;
     struct reason cause;
-    reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name), findings_name_down_state(link),
+    reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name),
+        link->state == LINK_UP ? "up only for moments"
+                               : bridge_link_view_name(bridge_link_view(link)),
         error[0] == '\0' ? "" : ": ", error);
-    findings_add_certificate_faults(&cause, admin, link);
+    const struct refused_dial *dial = find_refused_dial(admin, link);
+    const struct finding_code code = add_certificate_faults(&cause, admin, link, dial);
     const char *cover = flow_ways_find_cover(admin, link);
     if (cover != NULL) {
         reason_add(&cause, "; %s carries its traffic", cover);
     }
-    const struct refused_dial *dial = find_refused_dial(admin, link);
     const struct reason remedy = choose_remedy(admin, link, dial);
     const struct span name = session_name_link(link->name);
     struct findings *findings = &admin->alerts.findings;
-    struct finding finding = { FINDING_LINK_DOWN, name, .cause = cause.text, .remedy = remedy.text,
-        .link = name,
+    struct link_notes *notes = NOTE(findings, link_notes, link->name);
+    notes->is_covered = cover != NULL;
+    notes->down_cause = round_notes_copy(&findings->notes, span_from_text(cause.text));
+    struct finding finding = { FINDING_LINK_DOWN, name, .cause = cause.text, .code = code,
+        .remedy = remedy.text, .link = name,
         .party = is_ended_by_stop(admin, link) ? PARTY_BRIDGE : findings_party_of_end(admin, link),
         .is_mild = cover != NULL,
         .origin = NOTED_LAST(findings, link_notes, link->name)->lost_origin,
@@ -301,7 +337,8 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
         finding.party = dial->is_by_peer ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE;
     } else if (finding.party == PARTY_PATH && is_starting(admin, link)) {
         finding.party = PARTY_BRIDGE;
-        reason_add(&cause, "; this bridge " FINDING_JUST_STARTED);
+        finding.code.cause = CAUSE_JUST_STARTED;
+        reason_add(&cause, "; this bridge has just started");
     }
     /* Traffic is interrupted only from the time when nothing else carries it. */
     const struct instant down_at = findings_first_seen(findings, &finding, TIMER_FOUND);
@@ -314,6 +351,7 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     if (outage.party == PARTY_OF_ROW || !findings_is_link_returning(link)) {
         outage.party = finding.party;
         outage.refused_dial = is_by_dial ? span_from_text(dial->reason.text) : SPAN_NONE;
+        outage.dial_code = code;
     }
     /* A sibling's link may return just before ours. */
     outage.since = cover != NULL ? outage.since : finding.since;
@@ -336,14 +374,15 @@ has_unconnected_address(const struct admin_bridge *admin, const struct bridge_li
 /* As in findings_party_of_end(), a refused certificate counts against the bridge that refuses. */
 static void
 report_dial(struct admin_bridge *admin, enum finding_kind kind,
-    const struct bridge_link_stats *link, const char *text, enum conn_cause cause)
+    const struct bridge_link_stats *link, const char *text, enum conn_cause cause, bool is_far)
 {
     const struct span name = session_name_link(link->name);
-    findings_report(admin,
-        &(struct finding){ kind, name, .cause = text, .remedy = link_remedy(cause), .link = name,
-            .party = cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER ? PARTY_PARTNER_BRIDGE
-                     : conn_cause_is_distrust(cause)          ? PARTY_BRIDGE
-                                                              : PARTY_PATH });
+    findings_report(
+        admin, &(struct finding){ kind, name, .cause = text, .code = finding_code_of(cause, is_far),
+                   .remedy = link_remedy(cause), .link = name,
+                   .party = cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER ? PARTY_PARTNER_BRIDGE
+                            : conn_cause_is_distrust(cause)          ? PARTY_BRIDGE
+                                                                     : PARTY_PATH });
 }
 
 static void
@@ -354,11 +393,13 @@ check_addresses(struct admin_bridge *admin, const struct bridge_link_stats *link
     if (search != NULL && admin_link_redial_error(admin, link) != NULL) {
         reason_set(&cause, "Link %.*s will stay down after its next break: %s",
             SPAN_ARGS(link->name), search->last_reason);
-        report_dial(admin, FINDING_RECONNECT_FAILING, link, cause.text, search->last_cause);
+        report_dial(admin, FINDING_RECONNECT_FAILING, link, cause.text, search->last_cause,
+            is_ended_far(search));
     } else if (search != NULL && has_unconnected_address(admin, link)) {
         reason_set(&cause, "link %.*s: another of the partner's addresses fails: %s",
             SPAN_ARGS(link->name), search->last_reason);
-        report_dial(admin, FINDING_ADDRESS_FAILING, link, cause.text, search->last_cause);
+        report_dial(admin, FINDING_ADDRESS_FAILING, link, cause.text, search->last_cause,
+            is_ended_far(search));
     }
 }
 
@@ -392,7 +433,7 @@ report_move(struct admin_bridge *admin, const struct bridge_link_stats *session)
         reason_add(&cause, "; the last refused handshake, perhaps of another link: %s", refusal);
     }
     report_dial(admin, FINDING_RECONNECT_FAILING, session, cause.text,
-        session->session->dial_refusal_cause);
+        session->session->dial_refusal_cause, session->session->is_dial_refused_far);
 }
 
 /* By session: whose fault its repeated breaks are. */

@@ -7,93 +7,115 @@
 /* Two rounds of the siblings, and the time between two evaluations. */
 #define MISSED_AFTER_START_NS (12 * SEC_NS)
 
+/* The items live in the arena. Their texts borrow from the last round, and from the siblings' entries. */
+struct merge {
+    const struct admin_bridge *admin;
+    struct mem mem;
+    struct arena arena;
+    struct finding_item *by_kind[FINDING_UNKNOWN + 1];
+};
+
 static bool
-is_same_on_other_bridge(const json_t *listed, const json_t *finding)
+is_same_on_other_bridge(const struct finding_item *listed, const struct finding_item *finding)
 {
-    return span_equal(admin_get_span(listed, "subject"), admin_get_span(finding, "subject")) &&
-           span_equal(admin_get_span(listed, "topic"), admin_get_span(finding, "topic")) &&
-           !span_equal(admin_get_span(listed, "bridge"), admin_get_span(finding, "bridge"));
+    return strcmp(listed->subject, finding->subject) == 0 &&
+           strcmp(listed->topic, finding->topic) == 0 &&
+           strcmp(listed->bridge, finding->bridge) != 0;
 }
 
 /* A bridge leaves its work to a sibling that reaches a member better, even if that sibling has a fault with the member too. */
 static bool
-would_hide_harm(const json_t *listed, const json_t *finding)
+would_hide_harm(const struct finding_item *listed, const struct finding_item *finding)
 {
-    uint32_t kind = finding_kind_of(finding);
-    return kind != FINDING_KIND_COUNT && finding_row(kind)->harm == HARM_CLUSTER &&
-           finding_severity_of(finding) >= FINDING_SEVERITY_WARNING &&
-           json_is_true(json_object_get(listed, "covered")) &&
-           !json_is_true(json_object_get(finding, "covered"));
+    return finding_row(finding->kind)->harm == HARM_CLUSTER &&
+           finding->severity >= FINDING_SEVERITY_WARNING && listed->is_covered &&
+           !finding->is_covered;
 }
 
 /* Siblings can share a gap, but only the one that sends counts a loss to a rule's limits. */
 static bool
-would_hide_loss(const json_t *listed, const json_t *finding)
+would_hide_loss(const struct finding_item *listed, const struct finding_item *finding)
 {
-    return json_is_true(json_object_get(listed, "uncertain")) &&
-           !json_is_true(json_object_get(finding, "uncertain"));
+    return listed->is_uncertain && !finding->is_uncertain;
 }
 
-/* The finding of another bridge that has the same subject, and is at least as grave; or NULL. */
-static json_t *
-find_original(const json_t *of_kind, const json_t *finding)
+/* A fault that is covered has not begun an outage, nor a gap a certain loss. */
+static void
+take_earlier_start(struct finding_item *original, const struct finding_item *finding)
 {
-    for (size_t i = 0; i < json_array_size(of_kind); i++) {
-        json_t *listed = json_array_get(of_kind, i);
-        if (is_same_on_other_bridge(listed, finding) && !would_hide_harm(listed, finding) &&
-            !would_hide_loss(listed, finding) &&
-            finding_severity_of(listed) >= finding_severity_of(finding)) {
-            return listed;
+    bool is_milder = finding->is_covered && !original->is_covered;
+    if (!is_milder && !would_hide_loss(finding, original) && finding->since.ns != 0 &&
+        finding->since.ns < original->since.ns) {
+        original->since = finding->since;
+    }
+}
+
+/* List `finding` as the same fault on a further bridge. A bridge that knows the cause replaces one that has just started. */
+static void
+join_original(struct finding_item *original, struct finding_item *finding)
+{
+    take_earlier_start(original, finding);
+    if (original->code.cause == CAUSE_JUST_STARTED && finding->code.cause != CAUSE_JUST_STARTED &&
+        !finding->is_covered) {
+        const char *starting = original->bridge;
+        original->bridge = finding->bridge;
+        original->party = finding->party;
+        original->code = finding->code;
+        original->cause = finding->cause;
+        original->remedy = finding->remedy;
+        finding->bridge = starting;
+    }
+    while (original->also_on != NULL) {
+        original = original->also_on;
+    }
+    original->also_on = finding;
+}
+
+/* The finding joins one of another bridge that has the same subject, and is at least as grave. Else it takes the start of the milder ones. */
+static void
+add_finding(struct merge *merge, const struct finding_item *item)
+{
+    struct finding_item *finding = arena_take(&merge->arena, sizeof(*finding));
+    struct finding_item earliest = *item;
+    if (finding == NULL) {
+        json_memory_fail();
+        return;
+    }
+    *finding = *item;
+    struct finding_item **place = &merge->by_kind[finding->kind];
+    for (struct finding_item *listed; (listed = *place) != NULL; place = &listed->next) {
+        if (!is_same_on_other_bridge(listed, finding)) {
+            continue;
         }
-    }
-    return NULL;
-}
-
-/* The times have one format, so they compare as texts. A fault that is covered has not begun an outage, nor a gap a certain loss. */
-static void
-take_earlier_start(json_t *original, const json_t *finding)
-{
-    const char *since = admin_get_text(finding, "since");
-    bool is_milder = json_is_true(json_object_get(finding, "covered")) &&
-                     !json_is_true(json_object_get(original, "covered"));
-    if (!is_milder && !would_hide_loss(finding, original) && since[0] != '\0' &&
-        strcmp(since, admin_get_text(original, "since")) < 0) {
-        (void)json_object_set(original, "since", json_object_get(finding, "since"));
-    }
-}
-
-/* A graver finding takes the start of the milder ones, as it would if it had been listed before them. */
-static void
-add_original(json_t *of_kind, json_t *finding)
-{
-    for (size_t i = 0; i < json_array_size(of_kind); i++) {
-        const json_t *listed = json_array_get(of_kind, i);
-        if (is_same_on_other_bridge(listed, finding)) {
-            take_earlier_start(finding, listed);
+        if (listed->severity >= finding->severity && !would_hide_harm(listed, finding) &&
+            !would_hide_loss(listed, finding)) {
+            join_original(listed, finding);
+            return;
         }
+        take_earlier_start(&earliest, listed);
     }
-    (void)json_object_set_new(finding, "also_on", json_array());
-    (void)json_array_append(of_kind, finding);
+    finding->since = earliest.since;
+    *place = finding;
 }
 
-/* A sibling's finding is read on another host, where "this bridge" would be the wrong one. */
+/* A sibling's finding is read on another host, where "this bridge" would be the wrong one. This changes only what is shown. */
 static void
-name_bridge(json_t *finding)
+name_bridge(struct merge *merge, struct finding_item *finding)
 {
     static const char words[] = "this bridge";
-    const char *cause = admin_get_text(finding, "cause");
-    const char *found = strstr(cause, words);
+    const char *found = strstr(finding->cause, words);
     if (found != NULL) {
-        struct reason text;
-        reason_set(&text, "%.*s%s%s", (int)(found - cause), cause,
-            admin_get_text(finding, "bridge"), found + strlen(words));
-        (void)json_object_set_new(finding, "cause", admin_string(text.text));
+        const struct span text =
+            ARENA_JOIN(&merge->arena, span_from(finding->cause, (size_t)(found - finding->cause)),
+                span_from_text(finding->bridge), span_from_text(found + strlen(words)),
+                span_from("", 1));
+        finding->cause = text.data != NULL ? (const char *)text.data : finding->cause;
     }
 }
 
-/* The URL of a sibling whose name another bridge has too, as after a host was copied; or NULL. */
-static json_t *
-find_alias(const struct admin_bridge *admin, const json_t *entry)
+/* Whether another bridge has this sibling's name too, as after a host was copied. */
+static bool
+shares_name(const struct admin_bridge *admin, const json_t *entry)
 {
     const struct span name = admin_get_span(entry, "bridge");
     bool is_shared = span_equal(name, admin->name);
@@ -102,35 +124,32 @@ find_alias(const struct admin_bridge *admin, const json_t *entry)
         is_shared |= other != entry && json_object_get(other, "findings") != NULL &&
                      span_equal(name, admin_get_span(other, "bridge"));
     }
-    return is_shared ? json_object_get(entry, "url") : NULL;
+    return is_shared;
 }
 
-/* A sibling misses a restarted bridge until its next round, and that bridge hears of it a round later. */
+/*
+ * A sibling misses a restarted bridge until its next round, and that bridge hears of it a round later. It also reports a difference
+ * until that round, although the answers that we have show its end.
+ */
 static bool
-misses_former_process(const struct admin_bridge *admin, const json_t *finding)
+is_outdated(const struct admin_bridge *admin, const struct finding_item *finding)
 {
-    return finding_kind_of(finding) == FINDING_SIBLING_UNREACHABLE &&
-           span_equal(admin_get_span(finding, "subject"), admin->name) &&
-           instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
-               MISSED_AFTER_START_NS;
-}
-
-/* A sibling reports a difference until its next round, although the answers that we have show its end. */
-static bool
-is_settled_difference(const struct admin_bridge *admin, const json_t *finding)
-{
-    uint32_t kind = finding_kind_of(finding);
-    return (kind == FINDING_SIBLINGS_DIFFER || kind == FINDING_STILL_SHARED) &&
-           admin_partners_agree(admin, admin_get_span(finding, "subject"));
+    if (finding->kind == FINDING_SIBLING_UNREACHABLE) {
+        return span_is(admin->name, finding->subject) &&
+               instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
+                   MISSED_AFTER_START_NS;
+    }
+    return (finding->kind == FINDING_SIBLINGS_DIFFER || finding->kind == FINDING_STILL_SHARED) &&
+           admin_partners_agree(admin, span_from_text(finding->subject));
 }
 
 /* Whether this bridge has drained or disabled the link, and no sibling carries its traffic. */
 static bool
-is_closed_without_cover(const struct admin_bridge *admin, struct span name)
+is_closed_without_cover(const struct admin_bridge *admin, const char *name)
 {
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
-        if (span_equal(link.name, name)) {
+        if (span_is(link.name, name)) {
             return (link.disabled || link.drained) &&
                    admin_partners_find_cover(admin, &link) == NULL;
         }
@@ -140,123 +159,87 @@ is_closed_without_cover(const struct admin_bridge *admin, struct span name)
 
 /* Whether a sibling's failure is one here too: it harms all traffic, or this bridge cannot take over the sibling's work. */
 static bool
-fails_here_too(const struct admin_bridge *admin, const json_t *finding)
+fails_here_too(const struct admin_bridge *admin, const struct finding_item *finding)
 {
-    uint32_t kind = finding_kind_of(finding);
-    return json_is_true(json_object_get(finding, "uncovered")) ||
-           (kind != FINDING_KIND_COUNT &&
-               (finding_row(kind)->impact == FINDING_TRAFFIC_FAILS ||
-                   (finding_row(kind)->harm == HARM_LINK &&
-                       is_closed_without_cover(admin, admin_get_span(finding, "link")))));
+    const struct finding_row *row = finding_row(finding->kind);
+    return finding->is_uncovered || row->impact == FINDING_TRAFFIC_FAILS ||
+           (row->harm == HARM_LINK && is_closed_without_cover(admin, finding->link));
 }
 
-/* List `finding` as the same fault on a further bridge. A bridge that knows the cause replaces one that has just started. */
 static void
-join_original(json_t *original, const json_t *finding)
+add_sibling(struct merge *merge, const json_t *entry)
 {
-    static const char *const keys[] = { "bridge", "party", "cause", "remedy" };
-    bool replaces = finding_is_of_start(original) && !finding_is_of_start(finding) &&
-                    !json_is_true(json_object_get(finding, "covered"));
-    (void)json_array_append_new(json_object_get(original, "also_on"),
-        admin_text(admin_get_span(replaces ? original : finding, "bridge")));
-    take_earlier_start(original, finding);
-    for (size_t i = 0; replaces && i < COUNT_OF(keys); i++) {
-        (void)json_object_set(original, keys[i], json_object_get(finding, keys[i]));
+    const char *alias = shares_name(merge->admin, entry) ? admin_get_text(entry, "url") : "";
+    struct finding_item finding;
+    for (size_t at = 0; findings_next_at_sibling(entry, &at, &finding);) {
+        if (finding.severity == FINDING_SEVERITY_FAILED &&
+            !fails_here_too(merge->admin, &finding)) {
+            finding.severity = FINDING_SEVERITY_WARNING;
+        }
+        finding.bridge = alias[0] != '\0' ? alias : finding.bridge;
+        name_bridge(merge, &finding);
+        if (!is_outdated(merge->admin, &finding)) {
+            add_finding(merge, &finding);
+        }
     }
 }
 
-/* `entry` is that of the reporting sibling, or NULL for our own findings. */
-static void
-add_findings(const struct admin_bridge *admin, json_t *const by_kind[], const json_t *entry)
+/* Returns the first of the list. The caller destroys merge->arena. */
+static const struct finding_item *
+merge_all(struct merge *merge)
 {
-    bool is_of_sibling = entry != NULL;
-    const json_t *list =
-        is_of_sibling ? json_object_get(entry, "findings") : findings_list(&admin->alerts.findings);
-    json_t *alias = is_of_sibling ? find_alias(admin, entry) : NULL;
-    size_t count_max =
-        (size_t)FINDING_KIND_COUNT * FINDING_SEVERITY_COUNT * (FINDINGS_OF_KIND_MAX + 1);
-    for (size_t i = 0; i < json_array_size(list) && i < count_max; i++) {
-        if (is_of_sibling && (misses_former_process(admin, json_array_get(list, i)) ||
-                                 is_settled_difference(admin, json_array_get(list, i)))) {
-            continue;
-        }
-        json_t *finding = json_copy(json_array_get(list, i));
-        uint32_t kind = finding_kind_of(finding);
-        if (is_of_sibling && finding_severity_of(finding) == FINDING_SEVERITY_FAILED &&
-            !fails_here_too(admin, finding)) {
-            (void)json_object_set_new(finding, "severity", json_string("warning"));
-        }
-        if (alias != NULL) {
-            (void)json_object_set(finding, "bridge", alias);
-        }
-        if (is_of_sibling) {
-            name_bridge(finding);
-        }
-        json_t *original = find_original(by_kind[kind], finding);
-        if (original == NULL) {
-            add_original(by_kind[kind], finding);
-        } else {
-            join_original(original, finding);
-        }
-        json_decref(finding);
+    mem_init(&merge->mem, SIZE_MAX);
+    arena_init(&merge->arena, &merge->mem);
+    FINDINGS_EACH (item, &merge->admin->alerts.findings) {
+        add_finding(merge, item);
     }
+    SIBLINGS_EACH (i, &merge->admin->siblings) {
+        add_sibling(merge, merge->admin->siblings.slots[i].entry);
+    }
+    struct finding_item *first = NULL;
+    struct finding_item **end = &first;
+    for (size_t kind = 0; kind < COUNT_OF(merge->by_kind); kind++) {
+        for (*end = merge->by_kind[kind]; *end != NULL;) {
+            end = &(*end)->next;
+        }
+    }
+    return first;
 }
 
 json_t *
-findings_merge(const struct admin_bridge *admin)
+findings_encode_all(const struct admin_bridge *admin)
 {
-    json_t *by_kind[FINDING_KIND_COUNT + 1];
-    for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
-        by_kind[i] = json_array();
-    }
-    add_findings(admin, by_kind, NULL);
-    SIBLINGS_EACH (i, &admin->siblings) {
-        add_findings(admin, by_kind, admin->siblings.slots[i].entry);
-    }
-    json_t *all = json_array();
-    for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
-        (void)json_array_extend(all, by_kind[i]);
-        json_decref(by_kind[i]);
-    }
-    return all;
-}
-
-const json_t *
-findings_find_at_sibling(const json_t *entry, enum finding_kind kind, struct span subject)
-{
-    const json_t *list = json_object_get(entry, "findings");
-    for (size_t at = 0; at < json_array_size(list); at++) {
-        const json_t *finding = json_array_get(list, at);
-        if (span_equal(admin_get_span(finding, "subject"), subject) &&
-            finding_kind_of(finding) == kind) {
-            return finding;
+    struct merge merge = { .admin = admin };
+    json_t *list = json_array();
+    for (const struct finding_item *item = merge_all(&merge); item != NULL; item = item->next) {
+        json_t *json = finding_encode(item);
+        json_t *names = json_array();
+        for (const struct finding_item *same = item->also_on; same != NULL; same = same->also_on) {
+            (void)json_array_append_new(names, admin_string(same->bridge));
         }
+        (void)json_object_set_new(json, "also_on", names);
+        (void)json_array_append_new(list, json);
     }
-    return NULL;
-}
-
-/* A server sends its calls to one bridge, so the last error is often a sibling's. */
-static json_t *
-merge_messages(const struct admin_bridge *admin)
-{
-    json_t *messages = json_object();
-    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        (void)json_object_update(messages, admin->siblings.slots[i].error_messages);
-    }
-    (void)json_object_update(messages, admin->alerts.findings.shown.messages);
-    return messages;
+    arena_destroy(&merge.arena);
+    return list;
 }
 
 json_t *
 findings_describe_verdict(
     const struct admin_bridge *admin, const struct admin_token *token, struct wall now)
 {
-    json_t *all = findings_merge(admin);
-    bool has_messages =
-        admin_token_is_given(token) && (admin->config == NULL || admin->config->error_messages);
-    json_t *messages = has_messages ? merge_messages(admin) : NULL;
-    json_t *verdict = verdict_describe(all, messages, now);
+    struct merge merge = { .admin = admin };
+    json_t *messages = NULL;
+    /* A server sends its calls to one bridge, so the last error is often a sibling's. */
+    if (admin_token_is_given(token) && (admin->config == NULL || admin->config->error_messages)) {
+        messages = json_object();
+        for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+            (void)json_object_update(messages, admin->siblings.slots[i].error_messages);
+        }
+        (void)json_object_update(messages, admin->alerts.findings.shown.messages);
+    }
+    json_t *verdict = verdict_describe(merge_all(&merge), messages, now);
     json_decref(messages);
-    json_decref(all);
+    arena_destroy(&merge.arena);
     return verdict;
 }

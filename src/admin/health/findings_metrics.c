@@ -18,7 +18,8 @@ harm_of(const struct finding *finding)
     if (finding->function.is_down && !finding->has_ended) {
         return "all_calls";
     }
-    return finding->is_mild && finding_row(finding->kind)->is_outage ? "redundancy" : "";
+    return finding->is_mild && finding_row(finding->kind)->explains != SCOPE_NONE ? "redundancy"
+                                                                                  : "";
 }
 
 static void
@@ -94,9 +95,6 @@ add_details(struct admin_metrics *metrics, const struct findings *findings)
 void
 findings_add_metrics(struct admin_metrics *metrics, const struct findings *findings)
 {
-    if (findings->shown.is_incomplete) {
-        json_memory_fail();
-    }
     admin_metrics_family(metrics, "mpreg_findings", "1 for each present finding of this bridge.");
     for (enum finding_kind kind = 0; kind < FINDING_KIND_COUNT; kind++) {
         if (!is_present(findings, kind)) {
@@ -105,7 +103,7 @@ findings_add_metrics(struct admin_metrics *metrics, const struct findings *findi
                 false);
         }
     }
-    NOTES_EACH (series_notes, series, &findings->notes.last) {
+    NOTES_EACH (series_notes, series, findings_shown(findings)) {
         add_sample(metrics, round_notes_key(series), series->link, true);
     }
     add_details(metrics, findings);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* findings_table.c - one row for each kind of finding. */
+/* findings_table.c - one row for each kind of finding. After a change, run tools/render_findings.py. */
 #include "admin/health/findings.h"
 
 #define CLUSTER     "the-cluster-cannot-use-a-bridge"
@@ -16,18 +16,19 @@
 #define CHECK_DISK                                                                                 \
     "check that the folder exists, its free space and its permissions; the bridge tries again by " \
     "itself"
-#define RENEW        "run mpregctl cert renew, or write a new one over it; the bridge takes it by itself"
-#define REMEDY(text) .remedy = (text)
-#define OUTAGE       .is_outage = true
-#define SYMPTOM      .is_symptom = true
+#define RENEW            "run mpregctl cert renew, or write a new one over it; the bridge takes it by itself"
+#define REMEDY(text)     .remedy = (text)
+#define EXPLAINS(scope_) .explains = SCOPE_##scope_
+#define SUCCEEDS(kind_)  .succeeds = FINDING_##kind_
+#define SYMPTOM          .is_symptom = true
 #define ALERT(condition_, severity_, after_s_)                                                     \
     .condition = (condition_), .severity = (severity_), .fires_after_s = (after_s_)
 
 /* clang-format off */
-static const struct finding_row rows[FINDING_KIND_COUNT] = {
+static const struct finding_row rows[FINDING_KIND_COUNT + 1] = {
     [FINDING_CLUSTERS_MERGED] = { "clusters-merged", "ports", FINDING_TRAFFIC_FAILS, "two-clusters-have-merged", PARTY_CLUSTER, HARM_NONE,
         REMEDY("remove the seed that leads to the other side; then give one side another cluster_id, and restart all its servers, nodes and bridges"),
-        ALERT("cluster", "critical", 0) },
+        ALERT("cluster", "critical", 0), .headline = "Two clusters have merged" },
     [FINDING_CLOCK_DIFFERS] = { "clock-differs", "clocks", FINDING_WARNING, "clocks-differ", PARTY_CLUSTER, HARM_NONE,
         REMEDY("enable NTP on both hosts: timedatectl set-ntp true") },
     [FINDING_SEED_NOT_JOINED] = { "seed-not-joined", "ports", FINDING_WARNING, NOT_READY, PARTY_CLUSTER, HARM_NONE,
@@ -45,28 +46,28 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         ALERT("topics", "warning", 30) },
     [FINDING_MEMBER_DISCONNECTED] = { "member-disconnected", "ports", FINDING_BRIDGE_FAILS, CLUSTER, PARTY_CLUSTER, HARM_CLUSTER,
         REMEDY("let both addresses through the firewalls between the two hosts"),
-        OUTAGE, ALERT("cluster", "critical", 30), .shown_after_s = 3 },
+        EXPLAINS(LINK), ALERT("cluster", "critical", 30), .shown_after_s = 3, SUCCEEDS(SERVER_NOT_DIALED) },
     [FINDING_MEMBER_SILENT] = { "member-silent", "ports", FINDING_BRIDGE_FAILS, CLUSTER, PARTY_CLUSTER, HARM_CLUSTER,
         REMEDY("look for a frozen process or a function that blocks, then for a firewall that drops packets"),
-        OUTAGE, ALERT("cluster", "critical", 30), .shown_after_s = 3 },
+        EXPLAINS(LINK), ALERT("cluster", "critical", 30), .shown_after_s = 3, SUCCEEDS(SERVER_NOT_DIALED) },
     [FINDING_SERVER_CANNOT_DIAL] = { "server-cannot-dial", "ports", FINDING_BRIDGE_FAILS, CLUSTER, PARTY_CLUSTER, HARM_CLUSTER,
         REMEDY("open that port for the server in the firewalls, or set cluster.advertise to an address that it can dial; for wss://, set cluster.tls.require_client_cert: false, and SSL_CERT_FILE on the server"),
-        OUTAGE, ALERT("cluster", "critical", 30) },
+        EXPLAINS(LINK), ALERT("cluster", "critical", 30), SUCCEEDS(SERVER_NOT_DIALED) },
     [FINDING_OFFERS_NOT_LISTED] = { "offers-not-listed", "ports", FINDING_BRIDGE_FAILS, CLUSTER, PARTY_CLUSTER, HARM_CLUSTER,
         REMEDY("compare the clocks of both hosts, then check the member's namespace policy and function ids"),
-        OUTAGE, ALERT("cluster", "critical", 30) },
+        EXPLAINS(LINK), ALERT("cluster", "critical", 30), SUCCEEDS(SERVER_NOT_DIALED) },
     [FINDING_GOSSIP_SECRET_DIFFERS] = { "gossip-secret-differs", "ports", FINDING_BRIDGE_FAILS, SETTINGS, PARTY_CLUSTER, HARM_CLUSTER,
         REMEDY("give all members the same secret, or none: cluster.gossip_secret_file, and the servers' fabric_gossip_hmac_secret"),
-        OUTAGE, ALERT("cluster", "critical", 30) },
+        EXPLAINS(LINK), ALERT("cluster", "critical", 30), SUCCEEDS(SERVER_NOT_DIALED) },
     [FINDING_SERVER_NOT_DIALED] = { "server-not-dialed", "ports", FINDING_BRIDGE_FAILS, CLUSTER, PARTY_CLUSTER, HARM_CLUSTER,
         REMEDY("open the server's port for this bridge in the firewalls"),
-        OUTAGE, ALERT("cluster", "error", 60), .shown_after_s = 3 },
+        EXPLAINS(LINK), ALERT("cluster", "error", 60), .shown_after_s = 3 },
     [FINDING_CLUSTER_LOST] = { "cluster-lost", "ports", FINDING_BRIDGE_FAILS, NOT_READY, PARTY_CLUSTER, HARM_CLUSTER,
         REMEDY("start the cluster's servers or nodes, or let this bridge reach them; mpregctl status lists them"),
-        OUTAGE, ALERT("cluster", "critical", 60) },
+        EXPLAINS(LINK), ALERT("cluster", "critical", 60) },
     [FINDING_DEFERRED] = { "deferred", "ports", FINDING_WARNING, CLUSTER, PARTY_CLUSTER, HARM_NONE,
         REMEDY("compare the members in mpregctl status on both bridges"),
-        OUTAGE },
+        EXPLAINS(LINK) },
     [FINDING_BRIDGE_CRASHING] = { "bridge-crashing", "alerts", FINDING_WARNING, NOT_READY, PARTY_BRIDGE, HARM_NONE,
         REMEDY("journalctl -u mpreg-bridge on its host, or kubectl describe pod, says how it ended; look for a lack of memory first"),
         .is_about_bridge = true, ALERT("crashes", "error", 0) },
@@ -82,7 +83,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("to put that path under a policy too: docs/tasks/migration.md") },
     [FINDING_BRIDGE_CLONED] = { "bridge-cloned", "alerts", FINDING_WARNING, "siblings-differ", PARTY_BRIDGE, HARM_NONE,
         REMEDY("stop the copy, and set it up with mpregctl sync NAME --address IP --force"),
-        ALERT("clone", "error", 0) },
+        ALERT("clone", "error", 0), .headline = "Two bridges have one name" },
     [FINDING_FUNCTIONS_DROPPED] = { "functions-dropped", "alerts", FINDING_WARNING, MEMORY, PARTY_BRIDGE, HARM_NONE,
         REMEDY("raise memory_max in bridge.yaml, or lower import.limits; then restart the bridge, since a reload may not bring all functions back"),
         ALERT("memory", "critical", 0) },
@@ -91,10 +92,10 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_CONNECTIONS_TURNED_AWAY] = { "connections-turned-away", "ports", FINDING_WARNING, MEMORY, PARTY_BRIDGE, HARM_NONE,
         REMEDY("the log says which limit to raise (connection.turned_away)") },
     [FINDING_LINK_STALLS] = { "link-stalls", "network", FINDING_BRIDGE_FAILS, LINK, PARTY_PATH, HARM_LINK,
-        REMEDY("correct the MTU of the path") },
+        REMEDY("correct the MTU of the path"), .impairs_link = true },
     [FINDING_LINK_DOWN] = { "link-down", "certificates", FINDING_BRIDGE_FAILS, LINK, PARTY_PATH, HARM_LINK,
         REMEDY("run mpregctl doctor on the partner's host, which dials and is told what is wrong"),
-        OUTAGE },
+        EXPLAINS(LINK), .impairs_link = true },
     [FINDING_CERTIFICATE_NOT_ACCEPTED] = { "certificate-not-accepted", "certificates", FINDING_WARNING, CERTIFICATE, PARTY_PARTNER_BRIDGE, HARM_NONE,
         REMEDY("the link fails at its next connection; the log of the side that refuses says why. If the partner lacks our authority, send it "
                "mpregctl peer update NAME --authority FILE. For a missing CRL, send it the new issuer's revocation list for its "
@@ -106,17 +107,17 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_ADDRESS_FAILING] = { "address-failing", "certificates", FINDING_WARNING, LINK, PARTY_PATH, HARM_NONE,
         REMEDY("start the partner's bridge at that address, or remove the address from connect") },
     [FINDING_LINK_DAMPED] = { "link-damped", "network", FINDING_WARNING, LINK, PARTY_PATH, HARM_NONE,
-        REMEDY("other links are preferred meanwhile; to see why it broke: mpregctl events --kind link") },
+        REMEDY("other links are preferred meanwhile; to see why it broke: mpregctl events --kind link"), .impairs_link = true },
     [FINDING_LINK_FLAPS] = { "link-flaps", "network", FINDING_NOTE, LINK, PARTY_PATH, HARM_NONE,
         REMEDY("to see why it broke: mpregctl events --kind link") },
     [FINDING_TABLE_DIVERGED] = { "table-diverged", "alerts", FINDING_WARNING, "a-function-is-not-found", PARTY_PARTNER_BRIDGE, HARM_NONE,
-        REMEDY("if it stays: mpregctl link refresh LINK") },
+        REMEDY("if it stays: mpregctl link refresh LINK"), .is_urgent = true },
     [FINDING_PARTNER_UNREACHABLE] = { "partner-unreachable", "alerts", FINDING_TRAFFIC_FAILS, "a-function-is-not-found", PARTY_PARTNER_BRIDGE, HARM_CALLS,
         REMEDY("ask the partner to run mpregctl doctor"),
-        OUTAGE, SYMPTOM, ALERT("function_lost", "error", 10), .fails_after_s = 10 },
+        EXPLAINS(PARTNER), SYMPTOM, ALERT("function_lost", "error", 10), .fails_after_s = 10 },
     [FINDING_FUNCTION_LOST] = { "function-lost", "alerts", FINDING_TRAFFIC_FAILS, "a-function-is-not-found", PARTY_PARTNER_CLUSTER, HARM_CALLS,
         REMEDY("mpregctl events --kind pruned shows when it went; if that was intended, acknowledge the alert"),
-        OUTAGE, SYMPTOM, ALERT("function_lost", "warning", 10), .fails_after_s = 10 },
+        EXPLAINS(FUNCTION), SYMPTOM, ALERT("function_lost", "warning", 10), .fails_after_s = 10 },
     [FINDING_IMPORT_DISPLACED] = { "import-displaced", "alerts", FINDING_WARNING, "a-function-is-not-found", PARTY_CLUSTER, HARM_NONE,
         REMEDY("stop or rename the local function; if it is meant to take over: mpregctl silence --function NAME --for 2h") },
     [FINDING_IMPORT_CONFLICTS] = { "import-conflicts", "alerts", FINDING_WARNING, "a-function-is-not-found", PARTY_BRIDGE, HARM_NONE,
@@ -128,10 +129,10 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         SYMPTOM },
     [FINDING_FUNCTION_FAILING] = { "function-failing", "alerts", FINDING_TRAFFIC_FAILS, "calls-fail", PARTY_PARTNER_CLUSTER, HARM_CALLS,
         REMEDY("the function returns errors: ask its owner; mpregctl usage --recent shows their messages"),
-        SYMPTOM, ALERT("function_failing", "warning", 300), .fails_after_s = 10 },
+        SYMPTOM, ALERT("function_failing", "warning", 300), .fails_after_s = 10, .explains_breaker = true },
     [FINDING_CALLS_REFUSED] = { "calls-refused", "alerts", FINDING_TRAFFIC_FAILS, "calls-fail", PARTY_PARTNER_BRIDGE, HARM_CALLS,
         REMEDY("mpregctl events --kind call names the error, and the rule whose limit was reached"),
-        SYMPTOM, .alert = "function-failing", ALERT("function_failing", "warning", 300), .fails_after_s = 10 },
+        SYMPTOM, .alert = "function-failing", ALERT("function_failing", "warning", 300), .fails_after_s = 10, .explains_breaker = true },
     [FINDING_FUNCTION_SLOW] = { "function-slow", "alerts", FINDING_WARNING, SLOW, PARTY_PARTNER_CLUSTER, HARM_SPEED,
         REMEDY("mpregctl trace shows the hops of a call"),
         SYMPTOM, ALERT("function_slow", "warning", 300) },
@@ -143,22 +144,22 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         SYMPTOM },
     [FINDING_TOPICS_STOPPED] = { "topics-stopped", "topics", FINDING_TRAFFIC_FAILS, TOPICS, PARTY_BRIDGE, HARM_TOPICS,
         REMEDY("mpregctl topics"),
-        SYMPTOM, ALERT("topics", "warning", 60), .fails_after_s = 15 },
+        SYMPTOM, ALERT("topics", "warning", 60), .fails_after_s = 15, SUCCEEDS(PARTNER_TOPICS_FAILING) },
     [FINDING_PUBLICATIONS_LOST] = { "publications-lost", "topics", FINDING_TRAFFIC_FAILS, TOPICS, PARTY_BRIDGE, HARM_TOPICS,
         REMEDY("mpregctl topics"),
-        SYMPTOM, ALERT("publications", "warning", 0), .fails_after_s = 15 },
+        SYMPTOM, ALERT("publications", "warning", 0), .fails_after_s = 15, .is_urgent = true },
     [FINDING_PARTNER_TOPICS_FAILING] = { "partner-topics-failing", "topics", FINDING_TRAFFIC_FAILS, TOPICS, PARTY_PARTNER_BRIDGE, HARM_TOPICS,
         REMEDY("compare the import rules in mpregctl topics with the partner's topics, and ask the partner to run mpregctl doctor"),
-        SYMPTOM, ALERT("topics", "warning", 30), .fails_after_s = 30 },
+        SYMPTOM, ALERT("topics", "warning", 30), .fails_after_s = 30, SUCCEEDS(TOPICS_STOPPED) },
     [FINDING_TOPIC_UNREAD] = { "topic-unread", "topics", FINDING_WARNING, TOPICS, PARTY_CLUSTER, HARM_NONE,
         REMEDY("start its subscriber; if nobody needs the topic any more, take it out of the import rule with keep"),
-        SYMPTOM, ALERT("backlog", "warning", 0), .shown_after_s = 60 },
+        SYMPTOM, ALERT("backlog", "warning", 0), .shown_after_s = 60, .is_urgent = true },
     [FINDING_BACKLOG_FILLING] = { "backlog-filling", "topics", FINDING_WARNING, TOPICS, PARTY_BRIDGE, HARM_NONE,
         REMEDY("end the wait that mpregctl topics names, or raise keep.size and keep.for; else the oldest publications will be lost"),
-        ALERT("backlog", "warning", 0) },
+        ALERT("backlog", "warning", 0), .is_urgent = true },
     [FINDING_BACKLOG_NOT_STORED] = { "backlog-not-stored", "topics", FINDING_WARNING, "state-is-not-stored", PARTY_BRIDGE, HARM_NONE,
         REMEDY(CHECK_DISK),
-        ALERT("disk", "error", 0) },
+        ALERT("disk", "error", 0), .is_urgent = true },
     [FINDING_BACKLOG_UNSHARED] = { "backlog-unshared", "topics", FINDING_WARNING, TOPICS, PARTY_BRIDGE, HARM_NONE,
         REMEDY("keep the bridge that has them running, with its link enabled, until they are sent; its sibling waits at most 5 minutes for it"),
         .shown_after_s = 5 },
@@ -180,7 +181,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_RULE] = { "rule", "alerts", FINDING_WARNING, "calls-fail", PARTY_PATH, HARM_NONE,
         REMEDY("mpregctl links --wide and mpregctl events show the link's state and past") },
     [FINDING_STATE_NOT_STORED] = { "state-not-stored", "state", FINDING_BRIDGE_FAILS, "state-is-not-stored", PARTY_BRIDGE, HARM_NONE,
-        REMEDY(CHECK_DISK),
+        REMEDY(CHECK_DISK ". If the file is damaged: stop the bridge, restore a backup or move state.db* away, and start it"),
         ALERT("disk", "error", 0) },
     [FINDING_ACCESS_LOG_FAILING] = { "access-log-failing", "state", FINDING_BRIDGE_FAILS, "alerts-or-log-lines-are-lost", PARTY_BRIDGE, HARM_NONE,
         REMEDY(CHECK_DISK),
@@ -194,7 +195,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("repair or replace those files, or wait if they are not valid yet; the bridge takes them by itself"),
         ALERT("certificate", "error", 0) },
     [FINDING_CERTIFICATE_EXPIRING] = { "certificate-expiring", "certificates", FINDING_WARNING, CERTIFICATE, PARTY_BRIDGE, HARM_NONE,
-        REMEDY(RENEW) },
+        REMEDY(RENEW), .is_urgent = true },
     [FINDING_CERTIFICATE_ENDING] = { "certificate-ending", "certificates", FINDING_WARNING, CERTIFICATE, PARTY_BRIDGE, HARM_NONE,
         REMEDY(RENEW) },
     [FINDING_RENEWAL_OVERDUE] = { "renewal-overdue", "certificates", FINDING_WARNING, CERTIFICATE, PARTY_BRIDGE, HARM_NONE,
@@ -206,7 +207,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         ALERT("siblings", "error", 15) },
     [FINDING_SIBLINGS_DIFFER] = { "siblings-differ", "siblings", FINDING_WARNING, "siblings-differ", PARTY_BRIDGE, HARM_NONE,
         REMEDY("on the bridge with the right files: mpregctl sync; "
-               "for a block: mpregctl link disable|enable LINK --all") },
+               "for a block: mpregctl link disable|enable LINK --all"), .headline = "Siblings differ" },
     [FINDING_POLICY_DIFFERS] = { "policy-differs", "state", FINDING_WARNING, "a-change-is-refused", PARTY_BRIDGE, HARM_NONE,
         REMEDY("put the change into the files, or return to them with mpregctl policy reload") },
     [FINDING_STATE_ON_NETWORK] = { "state-on-network", "state", FINDING_WARNING, "state-is-not-stored", PARTY_BRIDGE, HARM_NONE,
@@ -219,7 +220,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_HANDSHAKES_LIMITED] = { "handshakes-limited", "ports", FINDING_NOTE, STRANGERS, PARTY_PATH, HARM_NONE,
         REMEDY("find out who dials, or raise link_handshakes") },
     [FINDING_LINK_CLOSED] = { "link-closed", "certificates", FINDING_WARNING, LINK, PARTY_BRIDGE, HARM_NONE,
-        REMEDY("to reopen it: mpregctl link enable LINK") },
+        REMEDY("to reopen it: mpregctl link enable LINK"), .impairs_link = true },
     [FINDING_RULE_UNUSED] = { "rule-unused", "alerts", FINDING_NOTE, "calls-fail", PARTY_BRIDGE, HARM_NONE,
         REMEDY("a rule takes the names that functions have in our cluster; mpregctl usage --recent lists them") },
     [FINDING_VERSION_LEFT] = { "version-left", "alerts", FINDING_NOTE, "calls-fail", PARTY_PARTNER_CLUSTER, HARM_NONE,
@@ -234,73 +235,13 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("check the host's time service if this happens again") },
     [FINDING_LOG_LINES_DROPPED] = { "log-lines-dropped", "alerts", FINDING_NOTE, "alerts-or-log-lines-are-lost", PARTY_BRIDGE, HARM_NONE,
         REMEDY("the reader of the bridge's standard error is too slow, or does not read") },
+    [FINDING_UNKNOWN] = { "", "alerts", FINDING_WARNING, "", PARTY_BRIDGE, HARM_NONE, REMEDY("") },
 };
 /* clang-format on */
 
 const struct finding_row *
 finding_row(enum finding_kind kind)
 {
-    CHECK(kind < FINDING_KIND_COUNT && rows[kind].id != NULL && rows[kind].party != PARTY_OF_ROW);
+    CHECK(kind <= FINDING_UNKNOWN && rows[kind].id != NULL && rows[kind].party != PARTY_OF_ROW);
     return &rows[kind];
-}
-
-uint32_t
-finding_kind_of(const json_t *item)
-{
-    uint32_t kind = 0;
-    const char *id = admin_get_text(item, "id");
-    while (kind < FINDING_KIND_COUNT && strcmp(rows[kind].id, id) != 0) {
-        kind++;
-    }
-    return kind;
-}
-
-const char *
-finding_party_name(enum finding_party party)
-{
-    static const char *const names[] = { [PARTY_CLUSTER] = "cluster",
-        [PARTY_BRIDGE] = "bridge",
-        [PARTY_PATH] = "path",
-        [PARTY_PARTNER_BRIDGE] = "partner_bridge",
-        [PARTY_PARTNER_CLUSTER] = "partner_cluster" };
-    CHECK(party != PARTY_OF_ROW && party < COUNT_OF(names));
-    return names[party];
-}
-
-const char *
-finding_severity_name(enum finding_severity severity)
-{
-    static const char *const names[FINDING_SEVERITY_COUNT] = { "note", "acknowledged", "warning",
-        "failed" };
-    return names[severity];
-}
-
-enum finding_severity
-finding_severity_of(const json_t *item)
-{
-    for (enum finding_severity severity = 0; severity < FINDING_SEVERITY_COUNT; severity++) {
-        if (span_is(admin_get_span(item, "severity"), finding_severity_name(severity))) {
-            return severity;
-        }
-    }
-    return FINDING_SEVERITY_WARNING;
-}
-
-enum finding_party
-finding_party_of(const json_t *item)
-{
-    for (enum finding_party party = PARTY_CLUSTER; party <= PARTY_PARTNER_CLUSTER; party++) {
-        if (span_is(admin_get_span(item, "party"), finding_party_name(party))) {
-            return party;
-        }
-    }
-    uint32_t kind = finding_kind_of(item);
-    return kind == FINDING_KIND_COUNT ? PARTY_BRIDGE : rows[kind].party;
-}
-
-bool
-finding_is_of_start(const json_t *item)
-{
-    return finding_kind_of(item) == FINDING_LINK_DOWN &&
-           strstr(admin_get_text(item, "cause"), FINDING_JUST_STARTED) != NULL;
 }

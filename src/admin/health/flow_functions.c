@@ -394,11 +394,11 @@ add_drain(struct reason *message, struct finding *finding, const struct admin_br
     finding->remedy = "mpregctl link enable LINK ends the drain";
     SIBLINGS_EACH (i, &admin->siblings) {
         const json_t *entry = admin->siblings.slots[i].entry;
-        const json_t *down = findings_find_at_sibling(entry, FINDING_LINK_DOWN, finding->link);
-        if (down != NULL) {
-            reason_add(message, "; on %s, %s", admin_get_text(entry, "bridge"),
-                admin_get_text(down, "cause"));
-            finding->party = finding_party_of(down);
+        const struct finding_item down =
+            finding_decode(findings_find_at_sibling(entry, FINDING_LINK_DOWN, finding->link));
+        if (down.kind == FINDING_LINK_DOWN) {
+            reason_add(message, "; on %s, %s", admin_get_text(entry, "bridge"), down.cause);
+            finding->party = down.party;
             finding->party_link =
                 finding->party == PARTY_BRIDGE ? admin_get_span(entry, "bridge") : SPAN_NONE;
             finding->remedy = "repair the sibling's link; if the fault is only there, mpregctl "

@@ -188,8 +188,9 @@ is_by_undone_rule(const struct draft *draft, const struct ledger_error *error)
 /* By the finding's subject: the outage that has refused the function's last call. */
 struct refusal_notes {
     enum finding_party party;
-    struct span remark;   /* on a refused certificate; or empty */
-    uint64_t error_at_ns; /* of that call, once the link has been up after it; else 0 */
+    struct span remark;       /* on a refused certificate; or empty */
+    struct finding_code code; /* of that remark */
+    uint64_t error_at_ns;     /* of that call, once the link has been up after it; else 0 */
 };
 
 /* Either end may be wrong about a certificate, so the verdict needs the link's error also after the repair. */
@@ -236,7 +237,13 @@ find_outage(const struct draft *draft, const struct ledger_error *error)
                      : describe_refused_certificate(link.session, outage);
         bool is_of_outage = outage->party != PARTY_OF_ROW && !is_restored(draft, error);
         notes = (struct refusal_notes){ party == PARTY_PATH && is_of_outage ? outage->party : party,
-            span_from_text(remark.text), link.state == LINK_UP ? error->last_at.mono.ns : 0 };
+            span_from_text(remark.text),
+            .error_at_ns = link.state == LINK_UP ? error->last_at.mono.ns : 0 };
+        if (notes.remark.size > 0) {
+            notes.code = conn_cause_is_distrust(link.session->last_cause)
+                             ? findings_code_of_end(link.session)
+                             : outage->dial_code;
+        }
     }
     notes.remark = round_notes_copy(&findings->notes, notes.remark);
     *NOTE(findings, refusal_notes, draft->finding.subject) = notes;
@@ -344,8 +351,9 @@ blame_error(struct draft *draft, const struct ledger_error *error)
         break;
     }
     if (has_code(error, CALL_LINK_DOWN)) {
-        const struct span remark = find_outage(draft, error).remark;
-        reason_add(&draft->cause, "%.*s", SPAN_ARGS(remark));
+        const struct refusal_notes outage = find_outage(draft, error);
+        reason_add(&draft->cause, "%.*s", SPAN_ARGS(outage.remark));
+        finding->code = outage.code;
         date_from_outage(draft);
     }
     finding->party_link = finding->party_federation = SPAN_NONE;

@@ -9,87 +9,59 @@
 
 #include <inttypes.h>
 
-#include "admin/health/findings.h"
 #include "base/minmax.h"
 #include "config/value/value.h"
-#include "host/link/link_remedy.h"
 
 #define DAY_SECONDS 86400u
 
-static bool
-has_text(const json_t *finding, const char *key, const char *text)
-{
-    return span_is(admin_get_span(finding, key), text);
-}
+#define EACH(item_, first_)                                                                        \
+    for (const struct finding_item *item_ = (first_); (item_) != NULL; (item_) = (item_)->next)
 
 static bool
-have_same(const json_t *finding, const json_t *other, const char *key)
+is(const char *name, const char *other)
 {
-    return span_equal(admin_get_span(finding, key), admin_get_span(other, key));
+    return strcmp(name, other) == 0;
 }
 
 /* A link that waits for its first connection has carried nothing, so it is only a warning. */
 static enum finding_severity
-weigh(const json_t *finding)
+weigh(const struct finding_item *finding)
 {
-    return has_text(finding, "explained_by", FINDING_NEW_PARTNER) ? FINDING_SEVERITY_WARNING
-                                                                  : finding_severity_of(finding);
-}
-
-static bool
-has_stopped(const json_t *finding)
-{
-    return json_is_true(json_object_get(finding, "stopped"));
+    return is(finding->explained_by, FINDING_NEW_PARTNER) ? FINDING_SEVERITY_WARNING
+                                                          : finding->severity;
 }
 
 static enum finding_harm
-harm_of(const json_t *finding)
+harm_of(const struct finding_item *finding)
 {
-    uint32_t kind = finding_kind_of(finding);
-    return kind == FINDING_KIND_COUNT ? HARM_NONE : finding_row(kind)->harm;
-}
-
-struct wall
-verdict_since_of(const json_t *finding)
-{
-    struct wall since = { 0 };
-    return value_read_time(admin_get_text(finding, "since"), &since) == VALUE_OK && since.ns > 0
-               ? since
-               : (struct wall){ 0 };
+    return finding_row(finding->kind)->harm;
 }
 
 /* A member whose clock differs drops the bridge's advertisements. That raises its own alert, so it has no `explained_by`. */
 static bool
-explains(const json_t *finding, const json_t *lead)
+explains(const struct finding_item *finding, const struct finding_item *lead)
 {
     if (harm_of(lead) == HARM_CLUSTER) {
-        return finding_kind_of(finding) == FINDING_CLOCK_DIFFERS &&
-               have_same(finding, lead, "subject");
+        return finding->kind == FINDING_CLOCK_DIFFERS && is(finding->subject, lead->subject);
     }
     /* A function that is still lost after its outage has stopped has a cause of its own. */
-    if (finding_kind_of(lead) == FINDING_FUNCTION_LOST && has_stopped(finding) &&
-        !has_stopped(lead)) {
+    if (lead->kind == FINDING_FUNCTION_LOST && finding->has_stopped && !lead->has_stopped) {
         return false;
     }
-    bool is_of_other_function =
-        !has_text(finding, "function", "") && !has_text(lead, "function", "") &&
-        !has_text(lead, "function", "(other)") && !have_same(finding, lead, "function");
-    bool is_of_source = has_text(lead, "direction", "export") &&
-                        has_text(finding, "link", admin_get_text(lead, "party_link"));
-    return finding != lead && has_text(lead, "explained_by", admin_get_text(finding, "id")) &&
-           !is_of_other_function &&
-           (have_same(finding, lead, "link") || has_text(finding, "link", "") || is_of_source);
+    bool is_of_other_function = !is(finding->function, "") && !is(lead->function, "") &&
+                                !is(lead->function, "(other)") &&
+                                !is(finding->function, lead->function);
+    bool is_of_source = is(lead->direction, "export") && is(finding->link, lead->party_link);
+    return finding != lead && is(lead->explained_by, finding->id) && !is_of_other_function &&
+           (is(finding->link, lead->link) || is(finding->link, "") || is_of_source);
 }
 
-static const json_t *
-find_cause(const json_t *findings, const json_t *lead)
+static const struct finding_item *
+find_cause(const struct finding_item *findings, const struct finding_item *lead)
 {
-    for (size_t i = 0; i < json_array_size(findings); i++) {
-        const json_t *finding = json_array_get(findings, i);
-        uint32_t kind = finding_kind_of(finding);
-        bool is_of_all_bridges =
-            kind != FINDING_KIND_COUNT && finding_row(kind)->impact == FINDING_TRAFFIC_FAILS;
-        if ((is_of_all_bridges || have_same(finding, lead, "bridge")) && explains(finding, lead)) {
+    EACH (finding, findings) {
+        bool is_of_all_bridges = finding_row(finding->kind)->impact == FINDING_TRAFFIC_FAILS;
+        if ((is_of_all_bridges || is(finding->bridge, lead->bridge)) && explains(finding, lead)) {
             return finding;
         }
     }
@@ -100,16 +72,15 @@ find_cause(const json_t *findings, const json_t *lead)
  * `failures` only sums up a link's refusals, so a function that has got them tells their party, direction and start. Else the lead.
  * After an outage, the function counts as recovered some seconds before the sum does.
  */
-static const json_t *
-find_refused_function(const json_t *findings, const json_t *lead)
+static const struct finding_item *
+find_refused_function(const struct finding_item *findings, const struct finding_item *lead)
 {
-    bool is_sum = finding_kind_of(lead) == FINDING_FAILURES && find_cause(findings, lead) == lead;
-    bool is_aftermath = !has_text(lead, "explained_by", "");
-    for (size_t i = 0; i < json_array_size(findings) && is_sum; i++) {
-        const json_t *finding = json_array_get(findings, i);
-        if (finding_kind_of(finding) == FINDING_CALLS_REFUSED && have_same(finding, lead, "link") &&
-            (is_aftermath ? have_same(finding, lead, "explained_by")
-                          : has_stopped(finding) == has_stopped(lead))) {
+    bool is_sum = lead->kind == FINDING_FAILURES && find_cause(findings, lead) == lead;
+    bool is_aftermath = !is(lead->explained_by, "");
+    EACH (finding, is_sum ? findings : NULL) {
+        if (finding->kind == FINDING_CALLS_REFUSED && is(finding->link, lead->link) &&
+            (is_aftermath ? is(finding->explained_by, lead->explained_by)
+                          : finding->has_stopped == lead->has_stopped)) {
             return finding;
         }
     }
@@ -118,49 +89,47 @@ find_refused_function(const json_t *findings, const json_t *lead)
 
 /* The name of the function or topic that a finding is about; or "". */
 static const char *
-flow_of(const json_t *finding)
+flow_of(const struct finding_item *finding)
 {
-    return admin_get_text(finding, has_text(finding, "topic", "") ? "function" : "topic");
+    return is(finding->topic, "") ? finding->function : finding->topic;
 }
 
 /* Whether both have the same harm, link and direction, and the same party. A finding that only counts functions has not looked for theirs. */
 static bool
-is_same_event(const json_t *finding, const json_t *lead)
+is_same_event(const struct finding_item *finding, const struct finding_item *lead)
 {
-    return harm_of(finding) == harm_of(lead) && have_same(finding, lead, "link") &&
-           have_same(finding, lead, "direction") && has_stopped(finding) == has_stopped(lead) &&
+    return harm_of(finding) == harm_of(lead) && is(finding->link, lead->link) &&
+           is(finding->direction, lead->direction) && finding->has_stopped == lead->has_stopped &&
            (flow_of(finding)[0] == '\0' ||
-               (finding_party_of(finding) == finding_party_of(lead) &&
-                   have_same(finding, lead, "party_link") &&
-                   (finding_kind_of(finding) == FINDING_FUNCTION_LOST) ==
-                       (finding_kind_of(lead) == FINDING_FUNCTION_LOST)));
+               (finding->party == lead->party && is(finding->party_link, lead->party_link) &&
+                   (finding->kind == FINDING_FUNCTION_LOST) ==
+                       (lead->kind == FINDING_FUNCTION_LOST)));
 }
 
 /* The subject of `cluster-lost` is its bridge, so the list has one for each bridge that has lost the cluster. */
 static bool
-is_same_loss_of_cluster(const json_t *finding, const json_t *lead)
+is_same_loss_of_cluster(const struct finding_item *finding, const struct finding_item *lead)
 {
-    return finding_kind_of(lead) == FINDING_CLUSTER_LOST && finding != lead &&
-           have_same(finding, lead, "id") && !has_stopped(finding);
+    return lead->kind == FINDING_CLUSTER_LOST && finding != lead && finding->kind == lead->kind &&
+           !finding->has_stopped;
 }
 
 /* A bridge defers at once for a member that it misses, but needs longer to name that member. Redundancy was lost at the deferral. */
 static bool
-is_deferral_of(const json_t *finding, const json_t *lead)
+is_deferral_of(const struct finding_item *finding, const struct finding_item *lead)
 {
-    return finding_kind_of(finding) == FINDING_DEFERRED && harm_of(lead) == HARM_CLUSTER &&
-           json_is_true(json_object_get(lead, "covered")) && have_same(finding, lead, "bridge");
+    return finding->kind == FINDING_DEFERRED && harm_of(lead) == HARM_CLUSTER && lead->is_covered &&
+           is(finding->bridge, lead->bridge);
 }
 
 /* Whether the lead's event has this function or topic. It may have findings of other kinds too. */
 static bool
-has_flow(const json_t *findings, const json_t *lead, const char *flow)
+has_flow(const struct finding_item *findings, const struct finding_item *lead, const char *flow)
 {
-    bool has = strcmp(flow, flow_of(lead)) == 0;
-    for (size_t i = 0; i < json_array_size(findings) && !has; i++) {
-        const json_t *finding = json_array_get(findings, i);
-        has = strcmp(flow, flow_of(finding)) == 0 && weigh(finding) >= FINDING_SEVERITY_WARNING &&
-              is_same_event(finding, lead);
+    bool has = is(flow, flow_of(lead));
+    EACH (finding, findings) {
+        has |= is(flow, flow_of(finding)) && weigh(finding) >= FINDING_SEVERITY_WARNING &&
+               is_same_event(finding, lead);
     }
     return has;
 }
@@ -176,24 +145,22 @@ struct extent {
  * or NULL. The functions and topics of its event are left out, so that none is counted twice.
  */
 static struct extent
-measure(const json_t *findings, const json_t *lead, const json_t *said)
+measure(const struct finding_item *findings, const struct finding_item *lead,
+    const struct finding_item *said)
 {
-    struct extent extent = { .since = verdict_since_of(lead) };
+    struct extent extent = { .since = lead->since };
     json_t *names = json_object();
-    bool has_flows = !has_text(lead, "direction", "") || !has_text(lead, "topic", "");
-    for (size_t i = 0; i < json_array_size(findings); i++) {
-        const json_t *finding = json_array_get(findings, i);
+    bool has_flows = !is(lead->direction, "") || !is(lead->topic, "");
+    EACH (finding, findings) {
         if (weigh(finding) >= FINDING_SEVERITY_WARNING &&
             (has_flows ? is_same_event(finding, lead)
                        : is_same_loss_of_cluster(finding, lead) || is_deferral_of(finding, lead))) {
-            const struct wall since = verdict_since_of(finding);
-            bool is_milder = json_is_true(json_object_get(finding, "covered")) &&
-                             !json_is_true(json_object_get(lead, "covered"));
+            const struct wall since = finding->since;
+            bool is_milder = finding->is_covered && !lead->is_covered;
             if (!is_milder && since.ns != 0 && since.ns < extent.since.ns) {
                 extent.since = since;
             }
-            extent.function_count = max_u64(extent.function_count,
-                (uint64_t)json_integer_value(json_object_get(finding, "function_count")));
+            extent.function_count = max_u64(extent.function_count, finding->function_count);
             if (flow_of(finding)[0] != '\0' &&
                 (said == NULL || !has_flow(findings, said, flow_of(finding)))) {
                 (void)json_object_set_new(names, flow_of(finding), json_true());
@@ -206,23 +173,21 @@ measure(const json_t *findings, const json_t *lead, const json_t *said)
 }
 
 static void
-add_functions(struct reason *text, const json_t *lead, size_t count, const char *state)
+add_functions(struct reason *text, const struct finding_item *lead, size_t count, const char *state)
 {
-    bool is_export = has_text(lead, "direction", "export");
-    const char *link = admin_get_text(
-        lead, !is_export && has_text(lead, "origin", admin_get_text(lead, "party_link")) &&
-                      !has_text(lead, "origin", "")
-                  ? "origin"
-                  : "link");
+    bool is_export = is(lead->direction, "export");
+    const char *link = !is_export && is(lead->origin, lead->party_link) && !is(lead->origin, "")
+                           ? lead->origin
+                           : lead->link;
     if (count == 1) {
-        reason_add(text, "%s", admin_get_text(lead, "function"));
+        reason_add(text, "%s", lead->function);
     } else if (count > 1) {
         reason_add(text, "%zu functions", count);
     } else {
         reason_add(text, "Functions");
     }
     /* The usual prefix of an import names the link already. */
-    const char *name = admin_get_text(lead, "function");
+    const char *name = lead->function;
     size_t size = strlen(link);
     bool is_prefixed =
         count == 1 && !is_export && strncmp(name, link, size) == 0 && name[size] == '.';
@@ -230,84 +195,82 @@ add_functions(struct reason *text, const json_t *lead, size_t count, const char 
         reason_add(text, " %s %s", is_export ? "for" : "of", link);
     }
     static const char *const verbs[2][2] = { { "are", "is" }, { "were", "was" } };
-    reason_add(text, " %s %s", verbs[has_stopped(lead)][count == 1], state);
+    reason_add(text, " %s %s", verbs[lead->has_stopped][count == 1], state);
 }
 
 static void
-add_topics(struct reason *text, const json_t *lead, size_t count)
+add_topics(struct reason *text, const struct finding_item *lead, size_t count)
 {
-    const char *link = admin_get_text(lead, "link");
+    const char *link = lead->link;
     static const char *const verbs[2][2] = { { "are", "were" }, { "may be", "may have been" } };
-    uint32_t kind = finding_kind_of(lead);
-    if (has_text(lead, "origin", "")) {
+    enum finding_kind kind = lead->kind;
+    if (is(lead->origin, "")) {
         /*
          * Say "stopped" for publications that a rule denies, since LOST in `mpregctl topics` does not count them. A partner reports
          * losses and denials with one flag, so its report gets both words.
          */
         reason_add(text, "Publications%s%s %s %s", link[0] == '\0' ? "" : " over link ", link,
-            verbs[json_is_true(json_object_get(lead, "uncertain"))][has_stopped(lead)],
+            verbs[lead->is_uncertain][lead->has_stopped],
             kind == FINDING_TWO_CARRIERS             ? "doubled"
             : kind == FINDING_TOPICS_STOPPED         ? "stopped"
             : kind == FINDING_PARTNER_TOPICS_FAILING ? "lost or stopped"
                                                      : "lost");
     } else if (count == 1) {
-        reason_add(
-            text, "Topic %s of %s does not arrive", flow_of(lead), admin_get_text(lead, "origin"));
+        reason_add(text, "Topic %s of %s does not arrive", flow_of(lead), lead->origin);
     } else {
-        reason_add(text, "Topics of %s do not arrive", admin_get_text(lead, "origin"));
+        reason_add(text, "Topics of %s do not arrive", lead->origin);
     }
 }
 
 /* The other bridges with the lead's fault. */
 static size_t
-count_other_bridges(const json_t *findings, const json_t *lead)
+count_other_bridges(const struct finding_item *findings, const struct finding_item *lead)
 {
-    size_t count = json_array_size(json_object_get(lead, "also_on"));
-    for (size_t i = 0; i < json_array_size(findings); i++) {
-        count += is_same_loss_of_cluster(json_array_get(findings, i), lead);
+    size_t count = 0;
+    for (const struct finding_item *other = lead->also_on; other != NULL; other = other->also_on) {
+        count++;
+    }
+    EACH (finding, findings) {
+        count += is_same_loss_of_cluster(finding, lead);
     }
     return count;
 }
 
 /* Whether a sibling may carry traffic although it is no cover: the lead's bridge cannot ask it, or it has another policy and no such fault. */
 static bool
-may_sibling_carry(const json_t *findings, const json_t *lead)
+may_sibling_carry(const struct finding_item *findings, const struct finding_item *lead)
 {
     bool may_carry = false;
-    for (size_t i = 0; i < json_array_size(findings) && !may_carry; i++) {
-        const json_t *finding = json_array_get(findings, i);
-        uint32_t kind = finding_kind_of(finding);
-        may_carry = (kind == FINDING_SIBLING_UNREACHABLE && have_same(finding, lead, "bridge")) ||
-                    (kind == FINDING_SIBLINGS_DIFFER && count_other_bridges(findings, lead) == 0);
+    EACH (finding, findings) {
+        enum finding_kind kind = finding->kind;
+        may_carry |= (kind == FINDING_SIBLING_UNREACHABLE && is(finding->bridge, lead->bridge)) ||
+                     (kind == FINDING_SIBLINGS_DIFFER && count_other_bridges(findings, lead) == 0);
     }
     return may_carry;
 }
 
 /* false: the lead harms no traffic, or does not say so. */
 static bool
-add_harm(struct reason *text, const json_t *findings, const json_t *lead, size_t function_count)
+add_harm(struct reason *text, const struct finding_item *findings, const struct finding_item *lead,
+    size_t function_count)
 {
-    const char *link = admin_get_text(lead, "link");
+    const char *link = lead->link;
     bool has_failed = weigh(lead) == FINDING_SEVERITY_FAILED;
     size_t other_count = count_other_bridges(findings, lead);
     /* Calls still pass between the bridge and a server that it cannot dial. */
     const char *cluster_state =
-        finding_kind_of(lead) == FINDING_SERVER_NOT_DIALED ? "impaired" : "interrupted";
+        lead->kind == FINDING_SERVER_NOT_DIALED ? "impaired" : "interrupted";
     /* A finding about one member says nothing of the others. */
     const char *cluster_part =
-        finding_kind_of(lead) == FINDING_CLUSTER_LOST ? "our cluster" : "a member of our cluster";
+        lead->kind == FINDING_CLUSTER_LOST ? "our cluster" : "a member of our cluster";
     switch (harm_of(lead)) {
     case HARM_NONE:
-        if (finding_kind_of(lead) == FINDING_TOPIC_UNREAD) {
+        if (lead->kind == FINDING_TOPIC_UNREAD) {
             reason_add(text, "Topic %s has no subscriber", flow_of(lead));
-        } else if (finding_kind_of(lead) == FINDING_BACKLOG_FILLING) {
+        } else if (lead->kind == FINDING_BACKLOG_FILLING) {
             reason_add(text, "A backlog for %s is filling", link);
-        } else if (finding_kind_of(lead) == FINDING_SIBLINGS_DIFFER) {
-            reason_add(text, "Siblings differ");
-        } else if (finding_kind_of(lead) == FINDING_BRIDGE_CLONED) {
-            reason_add(text, "Two bridges have one name");
-        } else if (finding_kind_of(lead) == FINDING_CLUSTERS_MERGED) {
-            reason_add(text, "Two clusters have merged");
+        } else if (finding_row(lead->kind)->headline != NULL) {
+            reason_add(text, "%s", finding_row(lead->kind)->headline);
         }
         break;
     case HARM_CLUSTER:
@@ -315,23 +278,22 @@ add_harm(struct reason *text, const json_t *findings, const json_t *lead, size_t
             reason_add(text, "Traffic between %s and %zu bridges is %s", cluster_part,
                 other_count + 1, cluster_state);
         } else if (has_failed) {
-            reason_add(text, "Traffic between %s and %s is %s", cluster_part,
-                admin_get_text(lead, "bridge"), cluster_state);
+            reason_add(
+                text, "Traffic between %s and %s is %s", cluster_part, lead->bridge, cluster_state);
         }
         break;
     case HARM_LINK:
         if (has_failed && may_sibling_carry(findings, lead)) {
-            reason_add(text, "Traffic between %s and %s is interrupted",
-                admin_get_text(lead, "bridge"), link);
+            reason_add(text, "Traffic between %s and %s is interrupted", lead->bridge, link);
         } else if (has_failed) {
             reason_add(text, "Traffic with %s is interrupted", link);
         }
         break;
     case HARM_CALLS:
-        if (finding_kind_of(lead) == FINDING_FAILURES) {
+        if (lead->kind == FINDING_FAILURES) {
             /* The sum counts both directions, so the functions may be ours. */
             reason_add(
-                text, "Calls over link %s %s failing", link, has_stopped(lead) ? "were" : "are");
+                text, "Calls over link %s %s failing", link, lead->has_stopped ? "were" : "are");
         } else {
             add_functions(text, lead, function_count, "failing");
         }
@@ -375,133 +337,77 @@ add_since(struct reason *text, struct wall since, bool is_over, struct wall now)
 
 /* Whether `party_link` is the name of one of our bridges. */
 static bool
-names_bridge(const json_t *cause)
+names_bridge(const struct finding_item *cause)
 {
-    uint32_t kind = finding_kind_of(cause);
+    enum finding_kind kind = cause->kind;
     return (kind == FINDING_CLOCK_DIFFERS || kind == FINDING_STILL_SHARED ||
                kind == FINDING_SIBLING_UNREACHABLE ||
-               (kind == FINDING_FUNCTION_LOST && finding_party_of(cause) == PARTY_BRIDGE)) &&
-           !has_text(cause, "party_link", "");
+               (kind == FINDING_FUNCTION_LOST && cause->party == PARTY_BRIDGE)) &&
+           !is(cause->party_link, "");
 }
 
 static const char *
-party_link_of(const json_t *cause)
+party_link_of(const struct finding_item *cause)
 {
-    bool has_own = !has_text(cause, "party_link", "") && !names_bridge(cause);
-    return admin_get_text(cause, has_own ? "party_link" : "link");
+    bool has_own = !is(cause->party_link, "") && !names_bridge(cause);
+    return has_own ? cause->party_link : cause->link;
 }
 
 /* A sibling that cannot be asked, whose clock differs, that still shares, or that fails to cover a drain, has the fault, not the bridge that reports it. */
 static const char *
-party_bridge_of(const json_t *cause)
+party_bridge_of(const struct finding_item *cause)
 {
-    uint32_t kind = finding_kind_of(cause);
+    enum finding_kind kind = cause->kind;
     /* The `bridge` of a clone's finding is the address of its reporter, which may be the original. */
-    bool is_subject = kind == FINDING_BRIDGE_CLONED ||
-                      (kind != FINDING_KIND_COUNT && finding_row(kind)->is_about_bridge);
-    return admin_get_text(cause, names_bridge(cause) ? "party_link"
-                                 : is_subject        ? "subject"
-                                                     : "bridge");
-}
-
-/* Siblings with different authorities refuse each other, and neither can tell which authority is the right one. */
-static bool
-is_distrust_of_siblings(const json_t *cause)
-{
-    enum conn_cause refusal = conn_cause_of_text(admin_get_text(cause, "cause"));
-    return finding_kind_of(cause) == FINDING_SIBLING_UNREACHABLE &&
-           (refusal == CONN_CAUSE_UNTRUSTED || refusal == CONN_CAUSE_UNTRUSTED_BY_PARTNER);
-}
-
-/*
- * The end that refuses a certificate may lack its authority, or the wrong authority may have issued it; neither end can tell.
- * CONN_CAUSE_UNTRUSTED: we refuse. CONN_CAUSE_UNTRUSTED_BY_PARTNER: the partner does.
- */
-static bool
-is_distrust_of_link(const json_t *cause, enum conn_cause refusal)
-{
-    uint32_t kind = finding_kind_of(cause);
-    if (kind == FINDING_CERTIFICATE_NOT_ACCEPTED) {
-        return refusal == CONN_CAUSE_UNTRUSTED_BY_PARTNER;
-    }
-    return (kind == FINDING_LINK_DOWN || kind == FINDING_RECONNECT_FAILING ||
-               kind == FINDING_ADDRESS_FAILING || kind == FINDING_CALLS_REFUSED) &&
-           conn_cause_of_text(admin_get_text(cause, "cause")) == refusal;
-}
-
-/* We find the partner's certificate expired, not yet valid or revoked. Our clock or files may be wrong too, but our lists are ours. */
-static bool
-is_invalid_certificate_of_partner(const json_t *cause)
-{
-    const char *text = admin_get_text(cause, "cause");
-    enum conn_cause refusal = conn_cause_of_text(text);
-    return conn_cause_is_invalid_certificate(refusal) && is_distrust_of_link(cause, refusal) &&
-           (strstr(text, "verify failed") != NULL ||
-               strstr(text, "the other end's certificate") != NULL) &&
-           strstr(text, "our certificate") == NULL && strstr(text, "CRL ") == NULL;
-}
-
-/* The partner finds our certificate expired, not yet valid or revoked. Its clock or lists may be wrong too. */
-static bool
-is_own_invalid_certificate(const json_t *cause)
-{
-    const char *text = admin_get_text(cause, "cause");
-    enum conn_cause refusal = conn_cause_of_text(text);
-    return conn_cause_is_invalid_certificate(refusal) && is_distrust_of_link(cause, refusal) &&
-           strstr(text, "our certificate") != NULL;
+    bool is_subject = kind == FINDING_BRIDGE_CLONED || finding_row(kind)->is_about_bridge;
+    return names_bridge(cause) ? cause->party_link : is_subject ? cause->subject : cause->bridge;
 }
 
 /* No bridge can tell whose files are the right ones. `also_on` has a sibling once for each of its differences. */
 static void
-add_differing_siblings(struct reason *text, const json_t *cause)
+add_differing_siblings(struct reason *text, const struct finding_item *cause)
 {
-    const json_t *others = json_object_get(cause, "also_on");
-    for (size_t i = 0; i < json_array_size(others); i++) {
-        const json_t *name = json_array_get(others, i);
-        if (i == 0 || !json_equal(name, json_array_get(others, i - 1))) {
-            reason_add(text, " or %s", json_string_value(name));
+    for (const struct finding_item *last = cause, *other = cause->also_on; other != NULL;
+         last = other, other = other->also_on) {
+        if (last == cause || !is(other->bridge, last->bridge)) {
+            reason_add(text, " or %s", other->bridge);
         }
     }
-    reason_add(text, "%s", json_array_size(others) == 0 ? " or a sibling" : "");
+    reason_add(text, "%s", cause->also_on == NULL ? " or a sibling" : "");
 }
 
-/* Whether some bridge reports the link of `cause` as closed, down, stalling or damped. */
 static bool
-has_link_fault(const json_t *findings, const json_t *cause)
+has_link_fault(const struct finding_item *findings, const struct finding_item *cause)
 {
     bool has = false;
-    for (size_t i = 0; i < json_array_size(findings) && !has; i++) {
-        const json_t *finding = json_array_get(findings, i);
-        uint32_t kind = finding_kind_of(finding);
-        has = (kind == FINDING_LINK_CLOSED || kind == FINDING_LINK_DOWN ||
-                  kind == FINDING_LINK_STALLS || kind == FINDING_LINK_DAMPED) &&
-              have_same(finding, cause, "link");
+    EACH (finding, findings) {
+        has |= finding_row(finding->kind)->impairs_link && is(finding->link, cause->link);
     }
     return has;
 }
 
 static void
-add_party(struct reason *text, const json_t *findings, const json_t *cause)
+add_party(
+    struct reason *text, const struct finding_item *findings, const struct finding_item *cause)
 {
     const char *partner = party_link_of(cause)[0] == '\0' ? "a partner" : party_link_of(cause);
-    switch (finding_party_of(cause)) {
+    bool is_untrusted = cause->code.cause == CAUSE_UNTRUSTED;
+    switch (cause->party) {
     case PARTY_OF_ROW:
     case PARTY_BRIDGE:
         reason_add(text, "The fault is in our bridge %s%s", party_bridge_of(cause),
-            has_text(cause, "error_type", "deadline_exceeded")
-                ? ", whose rule has too short a timeout"
-                : "");
-        if (is_distrust_of_siblings(cause)) {
-            reason_add(text, " or %s", admin_get_text(cause, "bridge"));
-        } else if (finding_kind_of(cause) == FINDING_SIBLINGS_DIFFER) {
+            is(cause->error_type, "deadline_exceeded") ? ", whose rule has too short a timeout"
+                                                       : "");
+        /* Siblings with different authorities refuse each other, and neither can tell which authority is the right one. */
+        if (cause->kind == FINDING_SIBLING_UNREACHABLE) {
+            reason_add(text, "%s%s", is_untrusted ? " or " : "", is_untrusted ? cause->bridge : "");
+        } else if (cause->kind == FINDING_SIBLINGS_DIFFER) {
             add_differing_siblings(text, cause);
-        } else if (finding_kind_of(cause) == FINDING_TOPICS_BLOCKED &&
-                   !has_text(cause, "party_link", "")) {
+        } else if (cause->kind == FINDING_TOPICS_BLOCKED && !is(cause->party_link, "")) {
             reason_add(text, ", or in the import rules of %s", partner);
-        } else if (is_distrust_of_link(cause, CONN_CAUSE_UNTRUSTED) ||
-                   is_invalid_certificate_of_partner(cause)) {
+        } else if (cause->code.side == SIDE_PARTNER) {
             reason_add(text, ", or in the certificate of %s", partner);
-        } else if (finding_is_of_start(cause)) {
+        } else if (cause->code.cause == CAUSE_JUST_STARTED) {
             reason_add(text, ", or on the path to %s", partner);
         }
         break;
@@ -513,20 +419,16 @@ add_party(struct reason *text, const json_t *findings, const json_t *cause)
         break;
     case PARTY_PARTNER_BRIDGE:
         reason_add(text, "The fault is at the bridge of %s%s", partner,
-            is_distrust_of_link(cause, CONN_CAUSE_UNTRUSTED_BY_PARTNER) ||
-                    is_own_invalid_certificate(cause)
-                ? ", or in our certificate"
-                : "");
+            cause->code.side == SIDE_OURS ? ", or in our certificate" : "");
         /* The partner's report names no cause, and it also loses publications to a slow link. */
-        if (finding_kind_of(cause) == FINDING_PARTNER_TOPICS_FAILING && flow_of(cause)[0] == '\0') {
+        if (cause->kind == FINDING_PARTNER_TOPICS_FAILING && flow_of(cause)[0] == '\0') {
             reason_add(text, ", or on the path to it");
         }
         break;
     case PARTY_PARTNER_CLUSTER:
         reason_add(text, "%s fault is %s %s",
             has_link_fault(findings, cause) ? "The" : "The link is fine; the",
-            (!has_text(cause, "origin", "") && has_text(cause, "party_federation", "")) ||
-                    json_is_true(json_object_get(cause, "uncertain"))
+            (!is(cause->origin, "") && is(cause->party_federation, "")) || cause->is_uncertain
                 ? "at or behind"
                 : "in the cluster of",
             partner);
@@ -535,35 +437,33 @@ add_party(struct reason *text, const json_t *findings, const json_t *cause)
 }
 
 static void
-add_detail(struct reason *text, const json_t *cause, size_t function_count, const json_t *messages)
+add_detail(struct reason *text, const struct finding_item *cause, size_t function_count,
+    const json_t *messages)
 {
-    const char *type = admin_get_text(cause, "error_type");
-    const char *message =
-        admin_get_text(json_object_get(messages, admin_get_text(cause, "subject")), type);
-    if (json_is_true(json_object_get(cause, "covered")) &&
-        (finding_kind_of(cause) == FINDING_LINK_DOWN ||
-            finding_kind_of(cause) == FINDING_CLUSTER_LOST)) {
+    const char *type = cause->error_type;
+    const char *message = admin_get_text(json_object_get(messages, cause->subject), type);
+    if (cause->is_covered &&
+        (cause->kind == FINDING_LINK_DOWN || cause->kind == FINDING_CLUSTER_LOST)) {
         /* Other bridges have the link or cluster, and they may be where the operator reads this. */
-        reason_add(
-            text, ": on %s, %s", admin_get_text(cause, "bridge"), admin_get_text(cause, "cause"));
+        reason_add(text, ": on %s, %s", cause->bridge, cause->cause);
     } else if (type[0] == '\0') {
-        reason_add(text, ": %s", admin_get_text(cause, "cause"));
+        reason_add(text, ": %s", cause->cause);
     } else {
         reason_add(text, ". Last error%s%s: %s%s%s", function_count > 1 ? " of " : "",
-            function_count > 1 ? admin_get_text(cause, "function") : "", type,
-            message[0] == '\0' ? "" : ": ", message);
+            function_count > 1 ? cause->function : "", type, message[0] == '\0' ? "" : ": ",
+            message);
     }
 }
 
 /* Callers may see no fault at all during such an outage, so the verdict names them whatever its lead is. */
 static void
-add_stale_answers(struct reason *text, const json_t *findings, const json_t *cause)
+add_stale_answers(
+    struct reason *text, const struct finding_item *findings, const struct finding_item *cause)
 {
-    for (size_t i = 0; i < json_array_size(findings); i++) {
-        const json_t *finding = json_array_get(findings, i);
-        if (finding_kind_of(finding) == FINDING_STALE_ANSWERS) {
+    EACH (finding, findings) {
+        if (finding->kind == FINDING_STALE_ANSWERS) {
             if (finding != cause) {
-                reason_add(text, "%s. ", admin_get_text(finding, "cause"));
+                reason_add(text, "%s. ", finding->cause);
             }
             return;
         }
@@ -575,13 +475,13 @@ add_stale_answers(struct reason *text, const json_t *findings, const json_t *cau
  * differently from `said`. Empty: there is none.
  */
 static struct reason
-describe_other_harm(const json_t *findings, const json_t *lead, const char *said)
+describe_other_harm(
+    const struct finding_item *findings, const struct finding_item *lead, const char *said)
 {
-    for (size_t i = 0; i < json_array_size(findings); i++) {
-        const json_t *finding = json_array_get(findings, i);
+    EACH (finding, findings) {
         struct reason text = { "" };
         if (weigh(finding) >= FINDING_SEVERITY_WARNING && flow_of(finding)[0] != '\0' &&
-            !has_stopped(finding) && has_text(finding, "explained_by", "") &&
+            !finding->has_stopped && is(finding->explained_by, "") &&
             !is_same_event(finding, lead) && !has_flow(findings, lead, flow_of(finding)) &&
             add_harm(&text, findings, finding, measure(findings, finding, lead).function_count) &&
             strcmp(text.text, said) != 0) {
@@ -606,28 +506,27 @@ mark_cut(struct reason *text)
 }
 
 static json_t *
-describe_problem(
-    const json_t *findings, const json_t *lead, const json_t *messages, struct wall now)
+describe_problem(const struct finding_item *findings, const struct finding_item *lead,
+    const json_t *messages, struct wall now)
 {
-    const json_t *harmed = find_refused_function(findings, lead);
-    const json_t *cause = find_cause(findings, harmed);
+    const struct finding_item *harmed = find_refused_function(findings, lead);
+    const struct finding_item *cause = find_cause(findings, harmed);
     struct extent extent = measure(findings, lead, NULL);
-    const struct wall since = verdict_since_of(harmed);
+    const struct wall since = harmed->since;
     extent.since = since.ns != 0 && since.ns < extent.since.ns ? since : extent.since;
     struct reason text = { "" };
-    if (json_is_true(json_object_get(lead, "covered")) ||
-        finding_kind_of(lead) == FINDING_ADDRESS_FAILING) {
+    if (lead->is_covered || lead->kind == FINDING_ADDRESS_FAILING) {
         reason_add(&text, "Traffic passes with less redundancy");
-    } else if (finding_kind_of(lead) == FINDING_BREAKERS_OPEN) {
+    } else if (lead->kind == FINDING_BREAKERS_OPEN) {
         /* A breaker outlasts the repair until a call tries its provider, so this names no harm. */
         bool is_named = flow_of(lead)[0] != '\0';
         reason_add(&text, "A breaker of %s%s is open", is_named ? "" : "link ",
-            is_named ? flow_of(lead) : admin_get_text(lead, "link"));
+            is_named ? flow_of(lead) : lead->link);
     } else if (!add_harm(&text, findings, harmed, extent.function_count)) {
         reason_add(&text, "Bridge %s needs attention", party_bridge_of(lead));
     }
     const struct reason other = describe_other_harm(findings, lead, text.text);
-    add_since(&text, extent.since, has_stopped(harmed), now);
+    add_since(&text, extent.since, harmed->has_stopped, now);
     reason_add(&text, ". ");
     add_stale_answers(&text, findings, cause);
     add_party(&text, findings, cause);
@@ -638,14 +537,11 @@ describe_problem(
     mark_cut(&text);
     return json_pack("{s:s,s:o,s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "state",
         finding_severity_name(weigh(lead)), "text", admin_string(text.text), "since",
-        admin_time_or_null(extent.since), "party", finding_party_name(finding_party_of(cause)),
-        "bridge", admin_text(admin_get_span(cause, "bridge")), "link",
-        admin_string_or_null(party_link_of(cause)), "finding",
-        admin_text(admin_get_span(cause, "id")), "origin",
-        admin_text_or_null(admin_get_span(lead, "origin")), "function",
-        admin_text_or_null(admin_get_span(lead, "function")), "topic",
-        admin_text_or_null(admin_get_span(lead, "topic")), "party_federation",
-        admin_text_or_null(admin_get_span(cause, "party_federation")));
+        admin_time_or_null(extent.since), "party", finding_party_name(cause->party), "bridge",
+        admin_string(cause->bridge), "link", admin_string_or_null(party_link_of(cause)), "finding",
+        admin_string(cause->id), "origin", admin_string_or_null(lead->origin), "function",
+        admin_string_or_null(lead->function), "topic", admin_string_or_null(lead->topic),
+        "party_federation", admin_string_or_null(cause->party_federation));
 }
 
 /* A verdict without a finding. */
@@ -659,12 +555,12 @@ describe_text(const char *state, const char *text)
 
 /* `known` is the first finding that is acknowledged or silenced, or NULL. */
 static json_t *
-describe_health(const json_t *known)
+describe_health(const struct finding_item *known)
 {
     struct reason text = { "The bridges report no problem." };
     if (known != NULL) {
         reason_set(&text, "The bridges report only acknowledged or silenced problems, such as: %s",
-            admin_get_text(known, "cause"));
+            known->cause);
     }
     return describe_text("ok", text.text);
 }
@@ -680,87 +576,70 @@ verdict_describe_start(struct span bridge)
     return verdict;
 }
 
-/* Whether a function or topic is harmed, or publications are about to be lost. */
+/* Whether a function or topic is harmed, or the finding is urgent by its row or by an alert that is graver than a warning. */
 static bool
-endangers_traffic(const json_t *finding)
+cannot_wait(const struct finding_item *finding)
 {
-    uint32_t kind = finding_kind_of(finding);
-    return kind == FINDING_BACKLOG_FILLING || kind == FINDING_BACKLOG_NOT_STORED ||
-           kind == FINDING_TOPIC_UNREAD || kind == FINDING_PUBLICATIONS_LOST ||
-           (flow_of(finding)[0] != '\0' && harm_of(finding) != HARM_NONE);
-}
-
-/* Whether its alert is graver than a warning, or a certificate may end before the morning. */
-static bool
-cannot_wait(const json_t *finding)
-{
-    uint32_t kind = finding_kind_of(finding);
-    const char *severity = kind == FINDING_KIND_COUNT ? NULL : finding_row(kind)->severity;
-    return kind == FINDING_CERTIFICATE_EXPIRING || kind == FINDING_TABLE_DIVERGED ||
-           (severity != NULL && strcmp(severity, "warning") != 0 &&
-               !json_is_true(json_object_get(finding, "covered")));
+    const struct finding_row *row = finding_row(finding->kind);
+    return row->is_urgent || (flow_of(finding)[0] != '\0' && row->harm != HARM_NONE) ||
+           (row->severity != NULL && !is(row->severity, "warning") && !finding->is_covered);
 }
 
 /* Each bridge lists its own findings first, so among functions the order must not count. Else siblings would say different things. */
 static bool
-leads_before(const json_t *finding, const json_t *lead)
+leads_before(const struct finding_item *finding, const struct finding_item *lead)
 {
     if (weigh(finding) != weigh(lead)) {
         return weigh(finding) > weigh(lead);
     }
-    if (has_stopped(finding) != has_stopped(lead)) {
-        return has_stopped(lead);
+    if (finding->has_stopped != lead->has_stopped) {
+        return lead->has_stopped;
     }
     /* "Traffic passes" tells the operator that the repair can wait, so it must hide nothing urgent. */
-    if (json_is_true(json_object_get(lead, "covered")) ||
-        finding_kind_of(lead) == FINDING_ADDRESS_FAILING) {
-        return (endangers_traffic(finding) || cannot_wait(finding)) &&
-               has_text(finding, "explained_by", "");
+    if (lead->is_covered || lead->kind == FINDING_ADDRESS_FAILING) {
+        return cannot_wait(finding) && is(finding->explained_by, "");
     }
     /* A missing seed does not say whether traffic passes. */
-    if (finding_kind_of(lead) == FINDING_SEED_NOT_JOINED) {
-        return finding_kind_of(finding) == FINDING_CLUSTER_LOST &&
-               have_same(finding, lead, "bridge") &&
-               json_is_true(json_object_get(finding, "covered"));
+    if (lead->kind == FINDING_SEED_NOT_JOINED) {
+        return finding->kind == FINDING_CLUSTER_LOST && is(finding->bridge, lead->bridge) &&
+               finding->is_covered;
     }
     /* Another way had replaced this link, so the harm began when that way lost the origin. */
-    if (finding_kind_of(lead) == FINDING_LINK_DOWN && !has_text(lead, "origin", "")) {
-        return flow_of(finding)[0] != '\0' && have_same(finding, lead, "origin") &&
-               !have_same(finding, lead, "link");
+    if (lead->kind == FINDING_LINK_DOWN && !is(lead->origin, "")) {
+        return flow_of(finding)[0] != '\0' && is(finding->origin, lead->origin) &&
+               !is(finding->link, lead->link);
     }
     /* "May be lost" must hide no loss that is certain. */
-    if (have_same(finding, lead, "id") && json_is_true(json_object_get(lead, "uncertain"))) {
-        return !json_is_true(json_object_get(finding, "uncertain"));
+    if (finding->kind == lead->kind && lead->is_uncertain) {
+        return !finding->is_uncertain;
     }
-    if (!have_same(finding, lead, "id") || has_text(finding, "function", "")) {
+    if (finding->kind != lead->kind || is(finding->function, "")) {
         return false;
     }
-    int64_t since_ns = verdict_since_of(finding).ns;
-    return since_ns != verdict_since_of(lead).ns
-               ? since_ns != 0 && since_ns < verdict_since_of(lead).ns
-               : strcmp(admin_get_text(finding, "subject"), admin_get_text(lead, "subject")) < 0;
+    int64_t since_ns = finding->since.ns;
+    return since_ns != lead->since.ns ? since_ns != 0 && since_ns < lead->since.ns
+                                      : strcmp(finding->subject, lead->subject) < 0;
 }
 
 static bool
-has_listed_cause(const json_t *findings, const json_t *symptom)
+has_listed_cause(const struct finding_item *findings, const struct finding_item *symptom)
 {
-    const json_t *harmed = find_refused_function(findings, symptom);
-    const json_t *cause = find_cause(findings, harmed);
+    const struct finding_item *harmed = find_refused_function(findings, symptom);
+    const struct finding_item *cause = find_cause(findings, harmed);
     return cause != harmed && weigh(cause) >= FINDING_SEVERITY_WARNING;
 }
 
 json_t *
-verdict_describe(const json_t *findings, const json_t *messages, struct wall now)
+verdict_describe(const struct finding_item *findings, const json_t *messages, struct wall now)
 {
-    const json_t *lead = NULL;
+    const struct finding_item *lead = NULL;
     size_t count = 0;
-    const json_t *known = NULL;
-    for (size_t i = 0; i < json_array_size(findings); i++) {
-        const json_t *finding = json_array_get(findings, i);
+    const struct finding_item *known = NULL;
+    EACH (finding, findings) {
         known = known == NULL && weigh(finding) == FINDING_SEVERITY_ACKNOWLEDGED ? finding : known;
         if (weigh(finding) >= FINDING_SEVERITY_WARNING) {
             lead = lead == NULL || leads_before(finding, lead) ? finding : lead;
-            count += has_text(finding, "explained_by", "") || !has_listed_cause(findings, finding);
+            count += is(finding->explained_by, "") || !has_listed_cause(findings, finding);
         }
     }
     json_t *verdict =

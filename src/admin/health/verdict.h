@@ -8,17 +8,16 @@
 #define ADMIN_HEALTH_VERDICT_H
 
 #include "admin/common/admin_json.h"
+#include "admin/health/findings.h"
 
 /*
- * `findings` is the list of /v1/findings. `messages` has the last error message for
+ * `findings` is the first of a merged list, or NULL. `messages` has the last error message for
  * the subject of a function's finding, and is NULL for a reader without a token. NULL: no memory.
  */
-json_t *verdict_describe(const json_t *findings, const json_t *messages, struct wall now);
+json_t *verdict_describe(
+    const struct finding_item *findings, const json_t *messages, struct wall now);
 
 /* For a new process, which cannot tell yet whether traffic passes. NULL: no memory. */
 json_t *verdict_describe_start(struct span bridge);
-
-/* The start of an item of /v1/findings. .ns is 0 if the item does not say. */
-struct wall verdict_since_of(const json_t *finding);
 
 #endif

@@ -103,21 +103,20 @@ federation_of(const struct monitor_view *view, struct span link)
 static bool
 add_findings(const struct admin_bridge *admin, struct arena *arena, struct monitor_view *view)
 {
-    const json_t *list = findings_list(&admin->alerts.findings);
+    const struct findings *findings = &admin->alerts.findings;
     struct monitor_alerts *found = &view->findings;
-    found->list = arena_take(arena, json_array_size(list) * sizeof(*found->list));
-    for (size_t i = 0; found->list != NULL && i < json_array_size(list); i++) {
-        const json_t *finding = json_array_get(list, i);
-        const struct span severity = admin_get_span(finding, "severity");
-        if (span_is(severity, "failed") || span_is(severity, "warning")) {
+    found->list = arena_take(arena, findings->shown.item_count * sizeof(*found->list));
+    FINDINGS_EACH (finding, findings) {
+        if (found->list != NULL && finding->severity >= FINDING_SEVERITY_WARNING) {
             found->list[found->count++] = (struct monitor_alert){
-                .id = admin_get_span(finding, "alert"),
-                .severity = span_is(severity, "failed") ? SPAN("critical") : severity,
-                .metric = admin_get_span(finding, "id"),
-                .cluster_id = federation_of(view, admin_get_span(finding, "link")),
+                .id = span_from_text(finding->alert),
+                .severity = finding->severity == FINDING_SEVERITY_FAILED ? SPAN("critical")
+                                                                         : SPAN("warning"),
+                .metric = span_from_text(finding->id),
+                .cluster_id = federation_of(view, span_from_text(finding->link)),
                 .node_id = admin->name,
-                .at = admin->alerts.findings.now.wall,
-                .message = admin_get_span(finding, "cause"),
+                .at = findings->now.wall,
+                .message = span_from_text(finding->cause),
             };
         }
     }

@@ -14,7 +14,7 @@ findings_serve(void *self, const struct admin_call *call)
     if (fresh == 1) {
         admin_alerts_run_round(admin, call->now);
     }
-    json_t *all = findings_merge(admin);
+    json_t *all = findings_encode_all(admin);
     admin_reply_json(
         call->response, json_pack("{s:o,s:o}", "findings", all, "verdict",
                             findings_describe_verdict(admin, call->token, call->now.wall)));

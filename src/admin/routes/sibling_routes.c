@@ -21,9 +21,10 @@ static json_t *
 describe_bridge(const struct admin_bridge *admin)
 {
     json_t *json = admin_partners_describe(admin);
-    (void)json_object_update_new(json,
-        json_pack("{s:O*,s:o,s:O*}", "findings", findings_list(&admin->alerts.findings), "sends",
-            admin_alerts_list_sent(&admin->alerts), "runs", admin->alerts.findings.shown.runs));
+    (void)json_object_update_new(
+        json, json_pack("{s:o,s:o,s:O*}", "findings", findings_encode_own(&admin->alerts.findings),
+                  "sends", admin_alerts_list_sent(&admin->alerts), "runs",
+                  admin->alerts.findings.shown.runs));
     return json;
 }
 

@@ -82,6 +82,7 @@ link_session_note_failed_dial(struct link_session *session, const struct event *
                                                                : refused->reason);
     session->stats.last_cause = cause;
     session->stats.has_dial_failed = true;
+    session->stats.is_dial_refused_far = refused->is_by_peer;
 }
 
 static void
@@ -105,6 +106,7 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
     }
     session->stats.dials_refused++;
     session->stats.dial_refusal_cause = cause_of(turn->event);
+    session->stats.is_dial_refused_far = turn->event->is_by_peer;
     link_session_compose(session->stats.dial_refusal, turn->event->reason, SPAN_NONE);
     if (turn->event->stalled) {
         link_session_note_stalled_dial(session, turn->now.mono);

@@ -211,6 +211,7 @@ struct link_session_stats {
     char dial_refusal[160];     /* why the last dial since link_session_move() failed */
     enum conn_cause last_cause; /* of last_reason */
     enum conn_cause dial_refusal_cause;
+    bool is_dial_refused_far;          /* the far side has refused the last dial that failed */
     bool has_dial_failed;              /* last_reason is that of a dial */
     struct link_endpoint far_endpoint; /* of the current or last connection */
     bool ended_far;                    /* because the far side said so */

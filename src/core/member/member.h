@@ -569,10 +569,22 @@ struct member_node {
 bool member_next_node(
     const struct member *member, size_t *cursor, struct now now, struct member_node *shown);
 
+/* How a dial has failed. */
+enum dial_end {
+    DIAL_END_UNANSWERED = 0, /* no connection came up */
+    DIAL_END_CLOSED,         /* the connection closed before the handshake had ended */
+    DIAL_END_TURNED_AWAY,    /* likewise, as for a wrong token: MEMBER_DIAL_TURNED_AWAY */
+    DIAL_END_OTHER,          /* another member has answered */
+    DIAL_END_STRANGER,       /* another cluster has answered, and we have refused it */
+    DIAL_END_REFUSED_ID,     /* another cluster has refused our cluster_id */
+    DIAL_END_SELF,           /* the address is our own */
+};
+
 /* A seed where nobody has answered since the start. Borrowed until the next step. */
 struct member_seed {
     struct span url;
     struct span reason; /* why the last dial failed */
+    enum dial_end end;
     uint32_t failures;
 };
 

@@ -47,7 +47,7 @@ check_cluster(struct doctor *doctor)
             "the node is not ready: %s", json_is_string(reason) ? json_string_value(reason) : "");
     }
     CTL_EACH (seed, ctl_at(status, "cluster.missing_seeds")) {
-        if (ctl_is(seed, "reason", MEMBER_DIAL_TURNED_AWAY)) {
+        if (ctl_flag(seed, "turned_away")) {
             doctor_report_turned_away(doctor, ctl_text(seed, "url"));
             continue;
         }

@@ -65,6 +65,7 @@ dial_refused(void *owner, void *user, const struct link_failure *failure)
         .retry_after_ns = failure->retry_after_ns,
         .stalled = failure->stalled,
         .has_yielded = failure->has_yielded,
+        .is_by_peer = failure->is_by_peer,
     };
     if (dial->port == PORT_LINK) {
         runtime_report_refusal(runtime, failure, true);

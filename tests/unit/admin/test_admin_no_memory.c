@@ -115,7 +115,7 @@ TEST_LOOP(an_incomplete_round_of_findings_is_not_shown, 0, 2)
             ck_assert_msg(is_error() == has_failed, "%s, allocation %zu", readers[i], number);
         }
         if (!has_failed) {
-            ck_assert_uint_gt(json_array_size(admin_us.alerts.findings.shown.list), 0);
+            ck_assert_uint_gt(admin_us.alerts.findings.shown.item_count, 0);
             break;
         }
     }

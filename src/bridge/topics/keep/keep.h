@@ -234,6 +234,7 @@ uint64_t keep_age_max_ns(const struct kept_stream *stream);
 /* Why the stream's disk fails; NULL: it works. */
 const char *keep_disk_fault(
     const struct bridge_keep *keep, const struct kept_stream *stream, struct instant now);
+bool keep_is_disk_slow(const struct bridge_keep *keep, struct instant now);
 
 /* ---- For the engine ---- */
 

@@ -479,11 +479,17 @@ bridge_finish_store_task(struct bridge *bridge, const struct store_result *resul
     keep->store_due = bridge->now.mono;
 }
 
+bool
+keep_is_disk_slow(const struct bridge_keep *keep, struct instant now)
+{
+    return keep->has_task && instant_between(keep->tasked_at, now) > SLOW_NS;
+}
+
 const char *
 keep_disk_fault(
     const struct bridge_keep *keep, const struct kept_stream *stream, struct instant now)
 {
-    if (keep->has_task && instant_between(keep->tasked_at, now) > SLOW_NS) {
+    if (keep_is_disk_slow(keep, now)) {
         return KEEP_SLOW_DISK_TEXT;
     }
     const char *fault =

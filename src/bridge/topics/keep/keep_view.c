@@ -48,6 +48,7 @@ bridge_next_backlog(const struct bridge *bridge, uint32_t link, enum backlog_lis
         .restored_count = stream->restored_count,
         .settled_stamp = stream->settled_stamp,
         .blockers = &stream->blockers,
+        .is_disk_slow = keep_is_disk_slow(&bridge->keep, now.mono),
         .disk_fault = keep_disk_fault(&bridge->keep, stream, now.mono),
     };
     return true;

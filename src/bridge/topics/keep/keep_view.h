@@ -53,6 +53,7 @@ struct backlog_view {
     uint64_t settled_stamp;  /* for bridge_restore_settled() of the next process */
     const struct keep_blockers *blockers; /* for bridge_restore_blockers() of the next process */
     const char *disk_fault;               /* or NULL */
+    bool is_disk_slow;                    /* that is its fault */
 };
 
 enum backlog_list {

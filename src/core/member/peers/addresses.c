@@ -81,6 +81,7 @@ addresses_note(
     struct address *address = &addresses->items[index];
     address->tried_turn = ++addresses->turn;
     peer_text_set_cut(&address->error, error);
+    address->result = result;
     address->has_led_elsewhere |=
         result == ADDRESS_REACHED_OTHER || result == ADDRESS_REACHED_STRANGER;
     address->is_shared |= address->has_led_elsewhere;
@@ -96,6 +97,8 @@ addresses_note(
         break;
     case ADDRESS_REACHED_STRANGER:
     case ADDRESS_REACHED_NOBODY:
+    case ADDRESS_TURNED_AWAY:
+    case ADDRESS_WITHHOLDS_ID:
         address->state = ADDRESS_FAILED;
         break;
     }

@@ -32,11 +32,14 @@ enum address_result {
     ADDRESS_REACHED_OTHER,    /* another member of our cluster */
     ADDRESS_REACHED_STRANGER, /* another cluster */
     ADDRESS_REACHED_NOBODY,
+    ADDRESS_TURNED_AWAY,  /* as for a wrong token */
+    ADDRESS_WITHHOLDS_ID, /* a server has answered, but not with its id */
 };
 
 struct address {
     struct peer_text url;
-    struct peer_text error; /* of the last dial; empty if that has reached the member */
+    struct peer_text error;     /* of the last dial; empty if that has reached the member */
+    enum address_result result; /* of that dial */
     enum address_state state;
     bool has_led_elsewhere; /* another member or cluster has answered there */
     bool is_shared; /* somebody else has answered there, or it is a seed such as a load balancer */

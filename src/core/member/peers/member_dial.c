@@ -218,12 +218,20 @@ log_failure(struct member *member, const struct peer_text *node_id, const struct
         LOG_MS("again_in_ms", instant_between(member->now->mono, dialer->at)));
 }
 
+/* A server that has sent an error also closes without a reason, as it does for a wrong token. */
+static enum dial_end
+end_of(const struct dialer *dialer, enum dial_end end)
+{
+    return end == DIAL_END_TURNED_AWAY && dialer->state == DIALER_REJECTED ? DIAL_END_CLOSED : end;
+}
+
 static void
 fail_seed(struct member *member, struct seed *seed, enum dial_end end, struct span error)
 {
     if (end == DIAL_END_SELF) {
         seed_note_self(seed);
     }
+    seed->last_end = end_of(&seed->dialer, end);
     dialer_note_error(&seed->dialer, error);
     dialer_fail(&seed->dialer,
         end == DIAL_END_UNANSWERED ? MEMBER_DIAL_SEED_CAP_NS : MEMBER_DIAL_CAP_NS, &member->jitter,
@@ -242,7 +250,10 @@ result_of(enum dial_end end)
     switch (end) {
     case DIAL_END_OTHER:
         return ADDRESS_REACHED_OTHER;
+    case DIAL_END_TURNED_AWAY:
+        return ADDRESS_TURNED_AWAY;
     case DIAL_END_STRANGER:
+    case DIAL_END_REFUSED_ID:
     case DIAL_END_SELF:
         return ADDRESS_REACHED_STRANGER;
     case DIAL_END_UNANSWERED:
@@ -269,8 +280,8 @@ fail_node(struct member *member, struct roster_node *node, enum dial_end end, st
 {
     struct dialer *dialer = &node->dialer;
     dialer_note_error(dialer, error);
-    addresses_note(&node->addresses, peer_text_span(&dialer->address), result_of(end),
-        peer_text_span(&dialer->error));
+    addresses_note(&node->addresses, peer_text_span(&dialer->address),
+        result_of(end_of(dialer, end)), peer_text_span(&dialer->error));
     if (node->dialed.v != 0) {
         dialer_connect(dialer); /* it was a recheck */
         return;

@@ -12,14 +12,6 @@
 #include "core/member/peers/roster.h"
 #include "core/member/peers/seeds.h"
 
-enum dial_end {
-    DIAL_END_UNANSWERED = 0, /* no connection came up */
-    DIAL_END_CLOSED,         /* the connection closed before the handshake had ended */
-    DIAL_END_OTHER,          /* another member has answered */
-    DIAL_END_STRANGER,       /* another cluster has answered */
-    DIAL_END_SELF,           /* the address is our own */
-};
-
 void member_dial_start(struct member *member);
 void member_dial_due(struct member *member);
 struct instant member_dial_deadline(const struct member *member);

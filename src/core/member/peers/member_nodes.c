@@ -178,6 +178,7 @@ member_next_missing_seed(const struct member *member, size_t *cursor, struct mem
             *missing = (struct member_seed){
                 .url = peer_text_span(&seed->url),
                 .reason = peer_text_span(&seed->dialer.error),
+                .end = seed->last_end,
                 .failures = seed->dialer.failures,
             };
             return true;

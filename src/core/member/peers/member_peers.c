@@ -171,7 +171,7 @@ member_note_refusal(struct member *member, const struct peer *peer, struct span 
     }
     member->is_url_contested |= isolation_is_url_taken_message(text);
     if (span_starts_with(text, SPAN("Connection rejected: cluster_id mismatch"))) {
-        member_dial_fail(member, peer->dial_ticket, DIAL_END_STRANGER, text);
+        member_dial_fail(member, peer->dial_ticket, DIAL_END_REFUSED_ID, text);
     } else {
         member_dial_reject(member, peer->dial_ticket, text);
     }
@@ -540,9 +540,12 @@ member_closed(struct member *member, const struct event *event)
     }
     sending_note_closed(member, peer);
     member->events.client_gone(member->events.owner, event->conn);
-    member_dial_fail(member, peer->dial_ticket, DIAL_END_CLOSED,
-        span_is(event->reason, CLOSE_WITHOUT_REASON) ? SPAN(MEMBER_DIAL_TURNED_AWAY)
-                                                     : event->reason);
+    if (span_is(event->reason, CLOSE_WITHOUT_REASON)) {
+        member_dial_fail(
+            member, peer->dial_ticket, DIAL_END_TURNED_AWAY, SPAN(MEMBER_DIAL_TURNED_AWAY));
+    } else {
+        member_dial_fail(member, peer->dial_ticket, DIAL_END_CLOSED, event->reason);
+    }
     struct roster_node *node =
         peer->url.size == 0 ? NULL : roster_find(&member->roster, peer_text_span(&peer->url));
     bool node_stays = node != NULL && !peer->dialed && node->dialed.v != 0;

@@ -16,6 +16,7 @@
 
 #include "base/list.h"
 #include "base/mem.h"
+#include "core/member/member.h"
 #include "core/member/peers/dialer.h"
 
 enum seed_survey {
@@ -42,6 +43,7 @@ struct seed {
     bool is_serverless_sibling; /* by its last report; cluster_verdict.c writes it */
     struct instant added_at;
     struct dialer dialer;
+    enum dial_end last_end; /* of dialer.error */
 };
 
 /* Make the list that of `urls`, but for `own_url`. A seed that stays keeps its state. One without memory is left out. */

@@ -172,7 +172,8 @@ check_server(struct member *member, struct identified_dial *dial, const struct n
     const struct span url = peer_text_span(&dial->url);
     struct roster_node *node = roster_find(&member->roster, peer_text_span(&dial->server_id));
     if (node == NULL || (server == NULL && !is_trusted_address(node, url))) {
-        reject(member, dial, ADDRESS_REACHED_NOBODY, server, outcome);
+        reject(member, dial, server == NULL ? ADDRESS_WITHHOLDS_ID : ADDRESS_REACHED_NOBODY, server,
+            outcome);
     } else if (server != NULL &&
                !span_equal(server->cluster_id, peer_text_span(&node->cluster_id))) {
         reject(member, dial, ADDRESS_REACHED_STRANGER, server, outcome);
@@ -197,7 +198,7 @@ check_guarded(struct member *member, struct identified_dial *dial, const struct 
         outcome->other_server = arena_copy(member->actions->arena, server->node_id);
         reject(member, dial, ADDRESS_REACHED_OTHER, server, outcome);
     } else if (server == NULL && seeds_find(&member->seeds, peer_text_span(&dial->url)) != NULL) {
-        reject(member, dial, ADDRESS_REACHED_NOBODY, server, outcome);
+        reject(member, dial, ADDRESS_WITHHOLDS_ID, server, outcome);
     } else {
         succeed(member, dial, outcome);
     }

@@ -334,7 +334,8 @@ TEST_LOOP(a_gap_still_warns_after_the_outage_that_had_its_alert, 0, 2)
     ck_assert(!symptom_alerts(&cluster_lost, ended, 3600));
     ck_assert(!symptom_alerts(&cluster_lost, ended, 1));
     ck_assert(!symptom_alerts(NULL, ended, 1));
-    ck_assert_int_eq(finding_severity_of(json_array_get(admin_us.alerts.findings.shown.list, 0)),
+    ck_assert_int_eq(
+        finding_decode(json_array_get(findings_list(&admin_us.alerts.findings), 0)).severity,
         _i == 0 ? FINDING_SEVERITY_WARNING : FINDING_SEVERITY_NOTE);
 }
 

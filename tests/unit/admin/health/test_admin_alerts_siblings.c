@@ -12,7 +12,7 @@ add_sibling_with_outage(const struct finding *outage, bool stays)
     (void)symptom_alerts(outage, NO_SYMPTOM, 1);
     (void)symptom_alerts(outage, NO_SYMPTOM, 30);
     json_t *sibling =
-        json_pack("{s:o,s:o}", "findings", json_deep_copy(admin_us.alerts.findings.shown.list),
+        json_pack("{s:o,s:o}", "findings", json_deep_copy(findings_list(&admin_us.alerts.findings)),
             "sends", admin_alerts_list_sent(&admin_us.alerts));
     ck_assert_str_eq(text_at(sibling, "findings.0.severity"), "failed");
     if (stays) {
@@ -330,7 +330,7 @@ TEST(the_gap_of_a_sibling_does_not_date_a_certain_loss)
 {
     begin_rounds();
     (void)symptom_alerts(NULL, LOSSES, 1);
-    json_t *own = json_array_get(admin_us.alerts.findings.shown.list, 0);
+    json_t *own = json_array_get(findings_list(&admin_us.alerts.findings), 0);
     json_t *gap = json_deep_copy(own);
     ck_assert_int_eq(
         json_object_update_new(gap, json_pack("{s:s,s:b,s:s}", "bridge", "us-2", "uncertain", true,
@@ -338,7 +338,7 @@ TEST(the_gap_of_a_sibling_does_not_date_a_certain_loss)
         0);
     json_t *sibling = json_pack("{s:s,s:[o]}", "bridge", "us-2", "findings", gap);
     admin_us.siblings.slots[0].entry = sibling;
-    json_t *all = findings_merge(&admin_us);
+    json_t *all = findings_encode_all(&admin_us);
     ck_assert_str_eq(text_at(all, "0.also_on.0"), "us-2");
     ck_assert_str_eq(text_at(all, "0.since"), admin_get_text(own, "since"));
     admin_us.siblings.slots[0].entry = NULL;

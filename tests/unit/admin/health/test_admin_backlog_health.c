@@ -4,6 +4,7 @@
 #include "config/value/value.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/keep_world.h"
+#include "tests/support/listed_findings.h"
 #include "tests/support/test.h"
 
 TEST_FIXTURE(set_up, tear_down)

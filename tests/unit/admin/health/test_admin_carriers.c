@@ -2,6 +2,7 @@
 /* test_admin_carriers.c - a sibling that keeps carrying the same partner's topics is a finding. */
 #include "admin/views/admin_bridge.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/listed_findings.h"
 #include "tests/support/test.h"
 #include "tests/support/topic_world.h"
 
@@ -20,8 +21,8 @@ finds_two_carriers(void)
     pass(SEC_NS);
     findings_begin_round(&admin.alerts.findings, rig.now);
     findings_check_cluster(&admin);
-    for (size_t i = 0; i < json_array_size(admin.alerts.findings.next.list); i++) {
-        const json_t *finding = json_array_get(admin.alerts.findings.next.list, i);
+    for (size_t i = 0; i < json_array_size(findings_in(&admin.alerts.findings.notes.open)); i++) {
+        const json_t *finding = json_array_get(findings_in(&admin.alerts.findings.notes.open), i);
         is_found = is_found || strcmp(admin_get_text(finding, "id"), "two-carriers") == 0;
     }
     findings_end_round(&admin);

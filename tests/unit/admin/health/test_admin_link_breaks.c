@@ -84,11 +84,11 @@ describe_links(void)
     const json_t *all = findings_list(&admin_us.alerts.findings);
     json_t *links = json_array();
     for (size_t i = 0; i < json_array_size(all); i++) {
-        if (finding_kind_of(json_array_get(all, i)) == FINDING_LINK_DOWN) {
+        if (finding_decode(json_array_get(all, i)).kind == FINDING_LINK_DOWN) {
             ck_assert_int_eq(json_array_append(links, json_array_get(all, i)), 0);
         }
     }
-    json_t *verdict = verdict_describe(links, NULL, rig->now.wall);
+    json_t *verdict = verdict_of_list(links, NULL, rig->now.wall);
     json_decref(links);
     return verdict;
 }

@@ -4,6 +4,7 @@
 #include "bridge/state/bridge_state.h"
 #include "bridge/topics/coverage/gap_list.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/listed_findings.h"
 #include "tests/support/test.h"
 #include "tests/support/topic_world.h"
 #include "tests/support/topics_inside.h"
@@ -38,8 +39,8 @@ expect_party(const char *id, const char *party)
     const char *found = "";
     findings_begin_round(&admin.alerts.findings, rig.now);
     findings_check_topics(&admin, rig.now);
-    for (size_t i = 0; i < json_array_size(admin.alerts.findings.next.list); i++) {
-        const json_t *finding = json_array_get(admin.alerts.findings.next.list, i);
+    for (size_t i = 0; i < json_array_size(findings_in(&admin.alerts.findings.notes.open)); i++) {
+        const json_t *finding = json_array_get(findings_in(&admin.alerts.findings.notes.open), i);
         if (strcmp(admin_get_text(finding, "id"), id) == 0 &&
             strcmp(admin_get_text(finding, "link"), "eu") == 0) {
             found = admin_get_text(finding, "party");
@@ -104,7 +105,7 @@ TEST(a_gap_is_dated_by_its_beginning_and_not_by_its_discovery)
         (struct stream_gap){ .from = from, .until = rig.now.wall, .cause = GAP_MEMBER_APART });
     findings_begin_round(&admin.alerts.findings, rig.now);
     findings_check_topics(&admin, rig.now);
-    const json_t *list = admin.alerts.findings.next.list;
+    const json_t *list = findings_in(&admin.alerts.findings.notes.open);
     const char *since = "";
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *finding = json_array_get(list, i);
@@ -129,7 +130,7 @@ TEST(a_gap_has_not_stopped_before_its_end_and_only_warns_meanwhile)
     for (int second = 0; second < 35; second++) {
         findings_begin_round(&admin.alerts.findings, rig.now);
         findings_check_topics(&admin, rig.now);
-        const json_t *finding = json_array_get(admin.alerts.findings.next.list, 0);
+        const json_t *finding = json_array_get(findings_in(&admin.alerts.findings.notes.open), 0);
         ck_assert_str_eq(admin_get_text(finding, "id"), "publications-lost");
         ck_assert_int_eq(json_is_true(json_object_get(finding, "stopped")), second >= 31);
         ck_assert_str_eq(admin_get_text(finding, "severity"), second < 31 ? "warning" : "note");
@@ -287,7 +288,7 @@ has_loss_stopped_after(uint64_t seconds)
     ck_assert_str_eq(party_after((seconds - 1) * SEC_NS), "bridge");
     const json_t *list = findings_list(&admin.alerts.findings);
     size_t at = 0;
-    while (finding_kind_of(json_array_get(list, at)) != FINDING_PUBLICATIONS_LOST) {
+    while (finding_decode(json_array_get(list, at)).kind != FINDING_PUBLICATIONS_LOST) {
         at++;
     }
     return json_is_true(json_object_get(json_array_get(list, at), "stopped"));

@@ -126,7 +126,7 @@ TEST_LOOP(the_refusals_of_an_outage_have_stopped_once_the_link_is_back, 0, 3)
         watch_calls(1);
     }
     watch_calls(_i == 2 ? 1 : 12);
-    ck_assert(_i == 0 || finding_party_of(find_finding("calls-refused")) == PARTY_PATH);
+    ck_assert(_i == 0 || finding_decode(find_finding("calls-refused")).party == PARTY_PATH);
     ck_assert(json_is_true(
         json_object_get(find_finding(_i == 0 ? "failures" : "calls-refused"), "stopped")));
     admin_history_free(&admin.history);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_finding_quota.c - the quota of a group counts functions, however many findings each has. */
 #include "admin/views/admin_bridge.h"
+#include "tests/support/listed_findings.h"
 #include "tests/support/test.h"
 #include "tests/support/topic_world.h"
 
@@ -44,7 +45,8 @@ TEST_LOOP(a_function_with_two_failing_providers_counts_once, 0, COUNT_OF(cases))
     ck_assert_uint_eq(open_breakers(&admin, "eu-1", cases[_i].functions), cases[_i].named);
     ck_assert_uint_eq(open_breakers(&admin, "eu-2", cases[_i].functions), cases[_i].named);
     findings_report_unnamed(&admin);
-    ck_assert_str_eq(admin_get_text(json_array_get(admin.alerts.findings.next.list, 0), "cause"),
+    ck_assert_str_eq(
+        admin_get_text(json_array_get(findings_in(&admin.alerts.findings.notes.open), 0), "cause"),
         cases[_i].rest);
     findings_end_round(&admin);
     findings_destroy(&admin.alerts.findings);

@@ -7,6 +7,7 @@
 
 #include "config/value/value.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/listed_findings.h"
 #include "tests/support/test.h"
 
 #define NOW "2026-03-05T09:46:30Z"
@@ -211,7 +212,7 @@ TEST_LOOP(the_verdict_names_the_harm_its_start_and_the_party, 0, COUNT_OF(rows))
     ck_assert_int_eq(value_read_time(NOW, &now), VALUE_OK);
     json_t *findings = parse(rows[_i].findings);
     json_t *messages = parse("{'a':{'ConnectionError':'database is down'},'b':{'Other':'old'}}");
-    json_t *verdict = verdict_describe(findings, messages, now);
+    json_t *verdict = verdict_of_list(findings, messages, now);
     ck_assert_msg(strcmp(admin_get_text(verdict, "text"), rows[_i].text) == 0, "%s: got %s",
         rows[_i].name, admin_get_text(verdict, "text"));
     ck_assert_str_eq(admin_get_text(verdict, "state"), rows[_i].state);
@@ -219,6 +220,39 @@ TEST_LOOP(the_verdict_names_the_harm_its_start_and_the_party, 0, COUNT_OF(rows))
     ck_assert_int_eq(json_integer_value(json_object_get(verdict, "count")), rows[_i].count);
     json_decref(verdict);
     json_decref(messages);
+    json_decref(findings);
+}
+
+/* The rows have no `cause_code`, as from a sibling of 0.8.0. With codes, each gets the same verdict, whatever its words. */
+TEST_LOOP(the_words_of_a_finding_decide_nothing, 0, COUNT_OF(rows))
+{
+    static const char *const wordings[] = { "", "our certificate is revoked",
+        "certificate verify failed", "this bridge has just started" };
+    json_t *findings = parse(rows[_i].findings);
+    json_t *expected = verdict_of_list(findings, NULL, (struct wall){ 0 });
+    struct reason first = { "" };
+    for (size_t i = 0; i < COUNT_OF(wordings); i++) {
+        struct reason cause;
+        reason_set(&cause, "<%s", wordings[i]);
+        json_t *coded = json_deep_copy(findings);
+        for (size_t k = 0; k < json_array_size(coded); k++) {
+            struct finding_item item = finding_decode(json_array_get(findings, k));
+            item.cause = cause.text;
+            (void)json_object_update_new(json_array_get(coded, k), finding_encode(&item));
+        }
+        json_t *verdict = verdict_of_list(coded, NULL, (struct wall){ 0 });
+        const char *text = admin_get_text(verdict, "text");
+        reason_set(&cause, "%.*s", (int)strcspn(text, "<"), text);
+        first = i == 0 ? cause : first;
+        ck_assert_str_eq(cause.text, first.text);
+        ck_assert_msg(
+            strncmp(admin_get_text(expected, "text"), first.text, strlen(first.text)) == 0,
+            "%s: got %s", rows[_i].name, text);
+        ck_assert_str_eq(admin_get_text(verdict, "party"), rows[_i].party);
+        json_decref(verdict);
+        json_decref(coded);
+    }
+    json_decref(expected);
     json_decref(findings);
 }
 
@@ -230,7 +264,7 @@ TEST(a_verdict_that_is_too_long_ends_with_a_whole_word)
     }
     json_t *findings = parse("[" FINDING("link-down", "failed", "") "]");
     (void)json_object_set_new(json_array_get(findings, 0), "cause", json_string(cause.text));
-    json_t *verdict = verdict_describe(findings, NULL, (struct wall){ 0 });
+    json_t *verdict = verdict_of_list(findings, NULL, (struct wall){ 0 });
     const char *text = admin_get_text(verdict, "text");
     ck_assert_str_eq(text + strlen(text) - 12, " 1234567 ...");
     json_decref(verdict);
