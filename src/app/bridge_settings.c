@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "admin/common/config_check.h"
 #include "admin/store/admin_state.h"
 #include "config/config_tls_warnings.h"
 #include "host/loop/memory_trim.h"
@@ -21,13 +22,14 @@ read_certificates(struct bridge_settings *settings, const struct config_bridge *
         errors, "cluster.tls", &settings->started->cluster.tls, config->cluster.tls.yaml);
     config_tls_warn_of_refusal(
         errors, "admin.tls", &settings->started->admin.tls, config->admin.tls.yaml);
-    const struct config_tls_warnings warnings = config_tls_check_bridge(config);
-    config_tls_add_warnings(errors, &warnings);
-    if (config->tls.yaml == NULL) {
-        return true;
+    if (config->tls.yaml != NULL) {
+        settings->next_tls = config_bridge_read_tls(config, running, &reason);
     }
-    settings->next_tls = config_bridge_read_tls(config, running, errors, &reason);
-    if (settings->next_tls != NULL || config->link_count == 0) {
+    (void)config_check(
+        &(struct config_check){ config, config->tls.yaml != NULL ? settings->next_tls : NULL,
+            .kinds = PROBLEM_CAUTION | PROBLEM_FILE | PROBLEM_LIST, .report = config_check_warn,
+            .owner = errors });
+    if (config->tls.yaml == NULL || settings->next_tls != NULL || config->link_count == 0) {
         return true;
     }
     YAML_FAIL(errors, config->tls.yaml, "tls: %s", reason.text);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "admin/common/config_check.h"
 #include "admin/store/admin_state.h"
 #include "admin/views/admin_bridge.h"
 #include "app/bridge_confinement.h"
@@ -99,7 +100,9 @@ read_certificates(const struct config_bridge *config, struct tls_context **tls)
         return true;
     }
     yaml_errors_init(&warnings);
-    *tls = config_bridge_read_tls(config, &config->bridge, &warnings, &reason);
+    *tls = config_bridge_read_tls(config, &config->bridge, &reason);
+    (void)config_check(&(struct config_check){ config, *tls, .kinds = PROBLEM_FILE | PROBLEM_LIST,
+        .report = config_check_warn, .owner = &warnings });
     yaml_errors_print(&warnings, stderr);
     yaml_errors_destroy(&warnings);
     if (*tls == NULL) {

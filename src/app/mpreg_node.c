@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "admin/common/config_check.h"
 #include "admin/node/admin_node.h"
 #include "app/daemon.h"
 #include "app/daemon_certificates.h"
@@ -50,9 +51,11 @@ load(void *self, struct yaml_errors *errors)
     const struct service *service = self;
     struct config_node *config = load_file(service->path, errors);
     if (config != NULL) {
-        const struct config_tls_warnings warnings =
-            config_tls_check_node(&config->node, &config->admin);
-        config_tls_add_warnings(errors, &warnings);
+        (void)config_check(&(struct config_check){ .node = &config->node,
+            .admin = &config->admin,
+            .kinds = PROBLEM_CAUTION,
+            .report = config_check_warn,
+            .owner = errors });
         config_tls_warn_of_refusal(
             errors, "node.tls", &service->started->node.tls, config->node.tls.yaml);
         config_tls_warn_of_refusal(

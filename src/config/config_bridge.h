@@ -202,11 +202,8 @@ MUST_CHECK bool config_bridge_link_port(
 MUST_CHECK bool config_bridge_tls_settings(
     const struct config_bridge *config, struct tls_settings *settings);
 
-/*
- * Read the certificates of the links for the bridge `own`; the configuration has `tls`. What is wrong with the files of
- * single links is a warning in `errors`, unless that is NULL. NULL: *reason says why.
- */
+/* Read the certificates of the links for the bridge `own`; the configuration has `tls`. NULL: *reason says why. */
 MUST_CHECK struct tls_context *config_bridge_read_tls(const struct config_bridge *config,
-    const struct config_bridge_name *own, struct yaml_errors *errors, struct reason *reason);
+    const struct config_bridge_name *own, struct reason *reason);
 
 #endif

@@ -184,33 +184,9 @@ config_bridge_tls_settings(const struct config_bridge *config, struct tls_settin
     return links != NULL;
 }
 
-static void
-warn_of_faults(
-    const struct config_bridge *config, const struct tls_context *tls, struct yaml_errors *errors)
-{
-    if (tls_context_fault(tls) != NULL) {
-        YAML_WARN(errors, config->tls.yaml, "tls: %s", tls_context_fault(tls));
-    }
-    if (tls_context_sibling_warning(tls) != NULL) {
-        YAML_WARN(errors, config->tls.yaml, "tls: %s", tls_context_sibling_warning(tls));
-    }
-    for (size_t i = 0; i < config->link_count; i++) {
-        const struct config_link *link = &config->links[i];
-        const struct span name = span_from_text(link->name);
-        const struct tls_link_faults faults = tls_context_link_faults(tls, name);
-        for (size_t j = 0; j < faults.count; j++) {
-            YAML_WARN(errors, link->yaml, "link '%s': %s", link->name, faults.texts[j]);
-        }
-        const char *warning = tls_context_link_warning(tls, name);
-        if (warning != NULL) {
-            YAML_WARN(errors, link->yaml, "link '%s': %s", link->name, warning);
-        }
-    }
-}
-
 struct tls_context *
-config_bridge_read_tls(const struct config_bridge *config, const struct config_bridge_name *own,
-    struct yaml_errors *errors, struct reason *reason)
+config_bridge_read_tls(
+    const struct config_bridge *config, const struct config_bridge_name *own, struct reason *reason)
 {
     struct tls_settings settings;
     if (!config_bridge_tls_settings(config, &settings)) {
@@ -219,9 +195,5 @@ config_bridge_read_tls(const struct config_bridge *config, const struct config_b
     }
     settings.federation = own->federation;
     settings.bridge = own->name;
-    struct tls_context *tls = tls_context_create(&settings, log_sink_now().wall, reason);
-    if (tls != NULL && errors != NULL) {
-        warn_of_faults(config, tls, errors);
-    }
-    return tls;
+    return tls_context_create(&settings, log_sink_now().wall, reason);
 }

@@ -54,15 +54,6 @@ config_tls_warn_of_refusal(struct yaml_errors *errors, const char *key,
     }
 }
 
-void
-config_tls_add_warnings(struct yaml_errors *errors, const struct config_tls_warnings *warnings)
-{
-    for (size_t i = 0; i < warnings->count; i++) {
-        const struct config_tls_warning *warning = &warnings->items[i];
-        YAML_WARN(errors, warning->place, "%s: %s", warning->key, warning->reason.text);
-    }
-}
-
 static void
 add_warning(struct config_tls_warnings *warnings, const char *key, const struct yaml_node *place,
     const struct reason *reason)

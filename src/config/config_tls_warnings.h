@@ -27,10 +27,6 @@ struct config_tls_warnings config_tls_check_bridge(const struct config_bridge *c
 struct config_tls_warnings config_tls_check_node(
     const struct config_cluster *node, const struct config_admin *admin);
 
-/* For a reload: add them to `errors`. */
-void config_tls_add_warnings(
-    struct yaml_errors *errors, const struct config_tls_warnings *warnings);
-
 /* For a reload: warn if a running program or its peers would refuse the present files of `used`. `key` and `place` name them in the new configuration. */
 void config_tls_warn_of_refusal(struct yaml_errors *errors, const char *key,
     const struct config_tls *used, const struct yaml_node *place);

@@ -151,14 +151,22 @@ show(const struct ctl *ctl, json_t *answer)
     return ctl_present(ctl, answer, NULL, print_table) == APP_OK ? code : APP_FAILED;
 }
 
+/* `config` may be that of a node. An error may leave keys unset that the links' context needs. */
 static void
-add_list_warnings(json_t *warnings, const struct config_bridge *config)
+check_files(json_t *warnings, const struct config_bridge *config, bool has_errors)
 {
     struct reason ignored;
-    struct tls_context *tls = config_bridge_read_tls(config, &config->bridge, NULL, &ignored);
-    if (tls != NULL) {
-        ctl_problems_add_lists(warnings, tls);
+    struct config_check check = { config, .kinds = CTL_PROBLEMS_WARNINGS };
+    struct config_cluster node;
+    struct tls_context *tls = NULL;
+    if (ctl_local_is_node(config->doc)) {
+        node = ctl_local_read_node(config->doc);
+        check =
+            (struct config_check){ .node = &node, .admin = &config->admin, .kinds = check.kinds };
+    } else if (!has_errors && config->tls.yaml != NULL) {
+        check.tls = tls = config_bridge_read_tls(config, &config->bridge, &ignored);
     }
+    ctl_problems_add(warnings, check);
     tls_context_unref(tls);
 }
 
@@ -175,11 +183,7 @@ add_warnings(const struct ctl *ctl, json_t *answer)
     struct config_bridge *config = config_bridge_load(
         ctl_local_config_file(ctl), CONFIG_LOAD_PARTLY, &yaml_process_environment, &errors);
     if (config != NULL) {
-        ctl_problems_add_warnings(warnings, config);
-    }
-    /* An error may leave keys unset that the links' context needs. */
-    if (config != NULL && errors.error_count == 0 && config->tls.yaml != NULL) {
-        add_list_warnings(warnings, config);
+        check_files(warnings, config, errors.error_count > 0);
     }
     if (json_array_size(warnings) > 0) {
         (void)json_object_set(answer, "warnings", warnings);

@@ -105,61 +105,32 @@ ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, const 
     yaml_errors_destroy(&errors);
 }
 
-void
-ctl_problems_add_port(json_t *problems, const char *key, const struct config_tls *tls)
+static void
+add_found(void *problems, const struct config_problem *problem)
 {
-    struct reason reason;
-    const struct tls_peer_files files = {
-        .cert_file = tls->cert_file, .key_file = tls->key_file, .ca_file = tls->ca_file
-    };
-    if (tls->yaml != NULL && !tls_verdict_for_port(&files, log_sink_now().wall, &reason)) {
-        (void)json_array_append_new(
-            problems, json_string_nocheck(ctl_path("%s: %s", key, reason.text).text));
-    }
+    add_problem(
+        problems, problem->link != NULL ? ctl_path("link %s: %s", problem->link, problem->text).text
+                  : problem->key != NULL ? ctl_path("%s: %s", problem->key, problem->text).text
+                                         : problem->text);
 }
 
-static void
-add_authority(json_t *problems, const struct config_bridge *config)
+void
+ctl_problems_add(json_t *problems, struct config_check check)
 {
-    struct reason reason;
-    const struct ctl_path cert = ctl_path_beside(yaml_doc_name(config->doc), "authority/ca.pem");
-    if (!tls_verdict_for_authority(cert.text, ctl_path_beside(cert.text, "ca.key").text, &reason)) {
-        add_problem(problems, reason.text);
-    }
+    check.report = add_found;
+    check.owner = problems;
+    (void)config_check(&check);
 }
 
 struct tls_context *
 ctl_problems_add_certificates(json_t *problems, const struct config_bridge *config)
 {
     struct reason reason;
-    const struct tls_verdict_bridge usual = { 0 };
-    ctl_problems_add_port(problems, "cluster.tls", &config->cluster.tls);
-    ctl_problems_add_port(problems, "admin.tls", &config->admin.tls);
-    if (config->tls.yaml == NULL) {
-        return NULL;
-    }
-    add_authority(problems, config);
-    struct tls_context *tls = config_bridge_read_tls(config, &config->bridge, NULL, &reason);
-    const char *shared = tls == NULL ? reason.text : tls_context_fault(tls);
-    if (shared != NULL) {
-        add_problem(problems, shared);
-    }
-    if (tls != NULL && !ctl_problems_check_certificate(
-                           config, usual, config->tls.cert_file, config->tls.key_file, &reason)) {
+    struct tls_context *tls =
+        config->tls.yaml == NULL ? NULL : config_bridge_read_tls(config, &config->bridge, &reason);
+    ctl_problems_add(problems, (struct config_check){ config, tls, .kinds = CTL_PROBLEMS_FAULTS });
+    if (config->tls.yaml != NULL && tls == NULL) {
         add_problem(problems, reason.text);
-    }
-    for (size_t i = 0; tls != NULL && i < config->link_count; i++) {
-        const struct config_link *link = &config->links[i];
-        const struct span name = span_from_text(link->name);
-        const struct tls_link_faults faults = tls_context_link_faults(tls, name);
-        for (size_t j = 0; j < faults.count; j++) {
-            add_problem(problems, ctl_path("link %s: %s", link->name, faults.texts[j]).text);
-        }
-        if (link->cert_file != NULL && tls_context_link_own_fault(tls, name) == NULL &&
-            !ctl_problems_check_certificate(
-                config, usual, link->cert_file, link->key_file, &reason)) {
-            add_problem(problems, ctl_path("link %s: %s", link->name, reason.text).text);
-        }
     }
     return tls;
 }
@@ -194,38 +165,6 @@ ctl_problems_add_cluster_name(json_t *problems, const struct config_bridge *conf
     struct reason reason;
     if (!config_tls_check_cluster_name(&config->cluster, &reason)) {
         add_problem(problems, ctl_path("cluster.tls: %s", reason.text).text);
-    }
-}
-
-void
-ctl_problems_add_warnings(json_t *problems, const struct config_bridge *config)
-{
-    struct config_tls_warnings warnings;
-    if (ctl_local_is_node(config->doc)) {
-        const struct config_cluster node = ctl_local_read_node(config->doc);
-        warnings = config_tls_check_node(&node, &config->admin);
-    } else {
-        warnings = config_tls_check_bridge(config);
-    }
-    for (size_t i = 0; i < warnings.count; i++) {
-        const struct config_tls_warning *warning = &warnings.items[i];
-        add_problem(problems, ctl_path("%s: %s", warning->key, warning->reason.text).text);
-    }
-}
-
-void
-ctl_problems_add_lists(json_t *problems, const struct tls_context *tls)
-{
-    const struct tls_settings *settings = tls_context_settings(tls);
-    if (tls_context_sibling_warning(tls) != NULL) {
-        add_problem(problems, tls_context_sibling_warning(tls));
-    }
-    for (size_t i = 0; i < settings->link_count; i++) {
-        const char *name = settings->links[i].name;
-        const char *warning = tls_context_link_warning(tls, span_from_text(name));
-        if (warning != NULL) {
-            add_problem(problems, ctl_path("link %s: %s", name, warning).text);
-        }
     }
 }
 

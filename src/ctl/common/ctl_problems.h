@@ -3,6 +3,7 @@
 #ifndef CTL_SETUP_CTL_PROBLEMS_H
 #define CTL_SETUP_CTL_PROBLEMS_H
 
+#include "admin/common/config_check.h"
 #include "ctl/common/ctl_local.h"
 #include "host/tls/tls_verdict.h"
 
@@ -17,15 +18,16 @@ MUST_CHECK bool ctl_problems_check_certificate(const struct config_bridge *confi
 /* Warn if `file`, which was just written, is a certificate for links in `config_file`, and cannot work or lacks its identity. */
 void ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, const char *file);
 
-/*
- * Certificates, keys, authorities and revocation lists, in each place of the configuration. Returns the context of the links,
- * for tls_context_unref(); NULL: there is none.
- */
+/* The kinds of config_check() that mpregctl takes for faults, and for warnings. */
+#define CTL_PROBLEMS_FAULTS   (PROBLEM_PORT | PROBLEM_AUTHORITY | PROBLEM_FILE | PROBLEM_CERTIFICATE)
+#define CTL_PROBLEMS_WARNINGS (PROBLEM_CAUTION | PROBLEM_LIST)
+
+/* config_check(), which needs no callback here. */
+void ctl_problems_add(json_t *problems, struct config_check check);
+
+/* Read the context of the links, and add the faults. Returns it, for tls_context_unref(); NULL: there is none. */
 MUST_CHECK struct tls_context *ctl_problems_add_certificates(
     json_t *problems, const struct config_bridge *config);
-
-/* The files of one port, whose section is `key`. */
-void ctl_problems_add_port(json_t *problems, const char *key, const struct config_tls *tls);
 
 /* Certificates of single links that the bridge `sibling` cannot present. */
 void ctl_problems_add_sibling(
@@ -33,12 +35,6 @@ void ctl_problems_add_sibling(
 
 /* A certificate of cluster.tls that is not issued for the advertised address. */
 void ctl_problems_add_cluster_name(json_t *problems, const struct config_bridge *config);
-
-/* The warnings of config_tls_check_bridge(), or of config_tls_check_node() for a node's file. They include the one above. */
-void ctl_problems_add_warnings(json_t *problems, const struct config_bridge *config);
-
-/* Revocation lists that cannot be used, although their files are in use. */
-void ctl_problems_add_lists(json_t *problems, const struct tls_context *tls);
 
 /* Addresses to listen on that this host does not have. */
 void ctl_problems_add_addresses(json_t *problems, const struct config_bridge *config);

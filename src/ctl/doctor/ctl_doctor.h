@@ -12,6 +12,7 @@
 #include "config/config_bridge.h"
 #include "ctl/common/ctl.h"
 #include "ctl/common/ctl_ask.h"
+#include "ctl/common/ctl_problems.h"
 #include "ctl/show/ctl_view.h"
 
 /* Clocks that differ by more are a warning in the log of a bridge, too. */
@@ -61,6 +62,9 @@ void doctor_begin(struct doctor *doctor, const char *group);
 /* One finding. `help` says what to do; NULL: nothing. */
 void doctor_find(struct doctor *doctor, enum doctor_state state, const char *help,
     const char *format, ...) PRINTF(4);
+
+/* A finding of this state for each problem of config_check(). */
+void doctor_check(struct doctor *doctor, enum doctor_state state, struct config_check check);
 
 /* A finding for each error and warning. */
 void doctor_find_errors(struct doctor *doctor, struct yaml_errors *errors);

@@ -148,15 +148,8 @@ doctor_look_at_certificates(struct doctor *doctor)
 {
     const struct config_bridge *config = doctor->config;
     doctor_begin(doctor, "certificates");
-    json_t *problems = json_array();
-    ctl_problems_add_warnings(problems, config);
-    if (doctor->tls != NULL) {
-        ctl_problems_add_lists(problems, doctor->tls);
-    }
-    CTL_EACH (problem, problems) {
-        doctor_find(doctor, DOCTOR_WARNING, NULL, "%s", json_string_value(problem));
-    }
-    json_decref(problems);
+    doctor_check(doctor, DOCTOR_WARNING,
+        (struct config_check){ config, doctor->tls, .kinds = CTL_PROBLEMS_WARNINGS });
     if (doctor->tls == NULL) {
         return;
     }

@@ -88,6 +88,17 @@ doctor_find_errors(struct doctor *doctor, struct yaml_errors *errors)
     }
 }
 
+void
+doctor_check(struct doctor *doctor, enum doctor_state state, struct config_check check)
+{
+    json_t *problems = json_array();
+    ctl_problems_add(problems, check);
+    CTL_EACH (problem, problems) {
+        doctor_find(doctor, state, NULL, "%s", json_string_value(problem));
+    }
+    json_decref(problems);
+}
+
 /* ---- The running bridge ---- */
 
 json_t *

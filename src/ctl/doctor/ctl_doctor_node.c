@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_doctor_node.c - `mpregctl doctor` for a node: its file, cluster and workers, and a call. */
 #include "config/config_node.h"
-#include "config/config_tls_warnings.h"
 #include "ctl/common/ctl_problems.h"
 #include "ctl/doctor/ctl_doctor.h"
 
@@ -148,22 +147,16 @@ check_certificates(struct doctor *doctor)
         return;
     }
     doctor_begin(doctor, "certificates");
-    json_t *problems = json_array();
-    ctl_problems_add_port(problems, "node.tls", &config->node.tls);
-    ctl_problems_add_port(problems, "admin.tls", &config->admin.tls);
-    CTL_EACH (problem, problems) {
-        doctor_find(doctor, DOCTOR_FAULT, NULL, "%s", json_string_value(problem));
-    }
-    const struct config_tls_warnings warnings =
-        config_tls_check_node(&config->node, &config->admin);
-    for (size_t i = 0; i < warnings.count; i++) {
-        doctor_find(doctor, DOCTOR_WARNING, NULL, "%s: %s", warnings.items[i].key,
-            warnings.items[i].reason.text);
-    }
-    if (json_array_size(problems) + warnings.count == 0) {
+    size_t count = doctor->faults + doctor->warnings;
+    struct config_check check = {
+        .node = &config->node, .admin = &config->admin, .kinds = CTL_PROBLEMS_FAULTS
+    };
+    doctor_check(doctor, DOCTOR_FAULT, check);
+    check.kinds = CTL_PROBLEMS_WARNINGS;
+    doctor_check(doctor, DOCTOR_WARNING, check);
+    if (doctor->faults + doctor->warnings == count) {
         doctor_find(doctor, DOCTOR_OK, NULL, "the certificate files can be used");
     }
-    json_decref(problems);
     if (ctl_is(doctor->status, "cluster.url", config->node.advertise.text)) {
         check_certificates_in_use(doctor);
     }
