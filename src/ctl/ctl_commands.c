@@ -390,8 +390,9 @@ static const struct command_option doctor_options[] = {
     { 'U', "user", "NAME", COMMAND_TEXT, NULL,
         "as root: check that this user can read the files (mpreg-bridge, for files under "
         "/etc/mpreg)" },
-    { 0, "passed", NULL, COMMAND_TEXT, NULL,
-        "on a terminal, also show the checks that have passed or were skipped" },
+    { 0, "verbose", NULL, COMMAND_TEXT, NULL,
+        "also show the checks that have passed or were skipped" },
+    { 0, "passed", NULL, COMMAND_TEXT, NULL, "the same as --verbose" },
     END,
 };
 

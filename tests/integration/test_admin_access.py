@@ -217,7 +217,7 @@ class AdminSecretTest(AdminCase):
         outputs = [self.ctl("reload"), self.check()]
         self.assertIn("http://***@127.0.0.1", outputs[0].stdout)
         await_that("a dial fails", lambda: self.bridge.link("ap")["session"]["last_reason"])
-        outputs += [self.ctl("links"), self.ctl("events"), self.ctl("doctor", self.bridge.config_file)]
+        outputs += [self.ctl("links"), self.ctl("events"), self.ctl("doctor", "--verbose", self.bridge.config_file)]
         self.bridge.stop()
         self.assertNotIn("SECRET", self.bridge.text() + "".join(done.stdout + done.stderr for done in outputs))
 

@@ -120,7 +120,7 @@ class SecretsTest(SharedTest):
         with zipfile.ZipFile(world.path("report.zip")) as report:
             texts = [report.read(name).decode() for name in report.namelist()]
         self.assertIn("gossip_secret_file", "".join(texts))
-        for text in (*texts, *(process.text() for process in world.processes), world.ctl("--config", bridge.config_file, "doctor").stdout):
+        for text in (*texts, *(process.text() for process in world.processes), world.ctl("--config", bridge.config_file, "doctor", "--verbose").stdout):
             self.assertNotIn(TOKEN, text)
             self.assertNotIn(SECRET[:17], text)
 

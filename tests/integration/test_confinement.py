@@ -121,7 +121,7 @@ class SecretsTest(HostsCase):
             answer = self.us.json("doctor", 2)
             return answer["warnings"], [check["state"] for check in answer["checks"] if "authority's key" in check["text"]]
         warnings, notes = look()
-        self.assertEqual(notes, ["ok"])
+        self.assertEqual(notes, ["note"])
         self.assertRegex(self.us.ctl("doctor", 2), "note +a bridge that runs here as your user can read")
         os.rename(self.us.path("authority/ca.key"), self.world.path("ca.key"))
         self.assertEqual(look(), (warnings, []))

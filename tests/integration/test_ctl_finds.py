@@ -34,7 +34,7 @@ class FindsBridge(PartnersCase):
         named = ("--config", self.us.config_file)
         self.ctl("reload", *named, cwd="/", MPREG_ADMIN=f"127.0.0.1:{free_port()}")
         self.assertIn("eu", self.ctl(*named, "peer", "list", cwd="/"))
-        self.assertIn(f"{self.us.config_file} and its policies", self.world.ctl("doctor", *named).stdout)
+        self.assertIn(f"{self.us.config_file} and its policies", self.world.ctl("doctor", "--verbose", *named).stdout)
         self.assertIn("missing.yaml cannot be used", self.ctl("status", "--config", "missing.yaml", code=1))
 
     def test_a_found_token_goes_to_no_other_address(self):

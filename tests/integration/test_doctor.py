@@ -151,7 +151,11 @@ class DoctorTest(SharedTest):
                                                  ("workers", "ok", "a process of worker.py is up")]))
 
     def test_as_a_text(self):
-        done = self.world.ctl("doctor", self.world.us_bridge.config_file)
+        def states(*options):
+            said = self.world.ctl("doctor", self.world.us_bridge.config_file, *options).stdout
+            return set(re.findall(r"(?m)^  (\w+) ", said)) & {"ok", "skipped"}
+        self.assertEqual([states(), states("--verbose"), states("--passed")], [set(), {"ok", "skipped"}, {"ok", "skipped"}])
+        done = self.world.ctl("doctor", "--verbose", self.world.us_bridge.config_file)
         self.assertRegex(done.stdout, r"(?s)^files\n  ok       .*\nports\n.*\ncalls\n  skipped  no function was called\n           > ")
         done = self.world.ctl("doctor", self.world.path("missing.yaml"))
         self.assertEqual(done.returncode, 1)

@@ -439,7 +439,7 @@ class DefaultStartTest(FallbackCase):
             self.world.write("us.yaml", POLICY + FAILING_ASSERT)
             self.start()
             self.await_closed()
-            self.assertNotIn("link eu: our policy lets", self.world.ctl("doctor", self.bridge.config_file).stdout)
+            self.assertNotIn("link eu: our policy lets", self.world.ctl("doctor", "--verbose", self.bridge.config_file).stdout)
             self.assertIn("no policy in use has", self.world.ctl_ok("--admin", self.bridge.admin_url, "topics"))
             self.crash()
             self.await_closed()

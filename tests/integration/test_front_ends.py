@@ -135,7 +135,7 @@ class Dialer(FrontEndCase):
         self.ca["eu"].replace("headers", "open-sesame\n")
         eu = self.dialer(wss_headers_file="headers")
         self.await_reason(eu, "us", "wss_headers_file: line 1 is not of the form")
-        shown = self.world.ctl("doctor", eu.config_file).stdout
+        shown = self.world.ctl("doctor", "--verbose", eu.config_file).stdout
         self.ca["eu"].replace("headers", "X-Token: no-sesame\n")
         self.await_reason(eu, "us", "403")
         self.ca["eu"].replace("headers", "# for the gateway\nX-Token: open-sesame\n")
@@ -171,7 +171,7 @@ class Dialer(FrontEndCase):
         for keys, reason, remedy in cases:
             with self.subTest(reason):
                 bridge = self.dialer(starts=False, **keys)
-                said = " ".join(self.world.ctl("doctor", bridge.config_file).stdout.split())
+                said = " ".join(self.world.ctl("doctor", "--verbose", bridge.config_file).stdout.split())
                 self.assertIn(reason, said)
                 self.assertIn(remedy, said)
                 bridge.start().await_fact("bridge.ready")

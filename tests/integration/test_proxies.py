@@ -66,7 +66,7 @@ class ProxiedLinks(PartnersCase):
         wrong = self.partner("ap-1", proxy=f"http://bridge:no-sesame@127.0.0.1:{port}")
         self.await_reason(wrong, "us", "check the user and password")
         eu = self.partner("eu-1", starts=False, proxy=f"http://bridge:open%2Dsesame@127.0.0.1:{port}/")
-        self.assertIn("accept each other", self.world.ctl("doctor", eu.config_file).stdout)
+        self.assertIn("accept each other", self.world.ctl("doctor", "--verbose", eu.config_file).stdout)
         eu.start().await_link("us")
         wrong.config["links"][0]["proxy"] = eu.config["links"][0]["proxy"]
         said = self.reload(wrong)

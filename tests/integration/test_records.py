@@ -157,7 +157,7 @@ class UsageTest(StateTest):
         self.await_whole()
         for policy in (BLOCK, POLICY, BLOCK):
             self.apply(policy, "--force")
-            output = self.world.ctl("doctor", self.bridge.config_file).stdout
+            output = self.world.ctl("doctor", "--verbose", self.bridge.config_file).stdout
             self.assertRegex(output, r"link eu: the partner( accepts (\d+) of \2 functions|'s bridge has not said yet)")
 
     def test_usage_adds_up_across_a_restart_and_names_the_gap(self):

@@ -316,7 +316,7 @@ class JoiningTest(OwnWorldTest):
         path.write_text(json.dumps({**json.loads(path.read_bytes()), "cluster_id": "supplier-production"}), encoding="utf-8")
         start(world.sup)
         bridge.start().await_fact("bridge.ready")
-        said = world.ctl("--config", bridge.config_file, "doctor").stdout
+        said = world.ctl("--config", bridge.config_file, "doctor", "--verbose").stdout
         self.assertIn("supplier-production", said)
         self.assertNotIn("routing policy", said)
 

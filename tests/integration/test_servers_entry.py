@@ -92,7 +92,7 @@ class TwoServers(ServerFederations):
         return {finding["id"]: finding for finding in bridge.get_json("/v1/findings?fresh=1")["findings"]}
 
     def doctor(self, bridge):
-        return " ".join(self.ctl("doctor", "--config", bridge.config_file).stdout.split())
+        return " ".join(self.ctl("doctor", "--verbose", "--config", bridge.config_file).stdout.split())
 
     def await_finding(self, bridge, name):
         return await_that(f"the finding {name}", lambda: self.findings(bridge).get(name))

@@ -96,7 +96,6 @@ class UnusualServersTest(SharedTest):
         world = self.world
         self.assertEqual({node["node_id"] for node in world.eu.call("cluster_map")["nodes"]}, {world.eu.url})
         await_that("the server has dialed the bridge", lambda: world.eu.call("propose") == 1)
-        self.assertIn("count this bridge in their votes only after it connects", self.doctor(world.eu_bridge))
         self.assertEqual(world.us.call("eu.where"), "eu")
 
     def test_doctor_names_the_restart_of_a_clusters_only_server(self):

@@ -47,7 +47,7 @@ class TerminalTest(SharedTest):
                 self.assertIn("\x1b[31mTraffic with eu is interrupted, since ", Terminal(bridge, *command).end())
                 self.assertNotIn("interrupted", self.world.ctl("--admin", bridge.admin_url, *command).stdout)
         short = Terminal(bridge, *doctor, NO_COLOR="1").end()
-        self.assertRegex(short, r"(?s)failed +link eu is.*--passed lists all\n.*\nTraffic with eu")
+        self.assertRegex(short, r"(?s)failed +link eu is.*--verbose lists all\n.*\nTraffic with eu")
         self.assertNotRegex(short, r"(?m)^  ok ")
         self.assertRegex(Terminal(bridge, *doctor, "--passed", NO_COLOR="1").end(), r"(?m)^  ok ")
 

@@ -21,7 +21,7 @@ print_summary(const struct doctor *doctor, int code)
             doctor->symptom_count == 1 ? " follows" : "s follow");
     }
     if (doctor->hidden_count > 0) {
-        (void)printf("%zu check%s not shown; --passed lists all\n", doctor->hidden_count,
+        (void)printf("%zu check%s not shown; --verbose lists all\n", doctor->hidden_count,
             doctor->hidden_count == 1 ? " is" : "s are");
     }
     if (doctor->hidden_count > 0 && doctor->known_count > 0) {
@@ -84,8 +84,7 @@ static int
 examine(struct doctor *doctor)
 {
     doctor->findings = doctor->ctl->json ? json_array() : NULL;
-    doctor->hides_passed =
-        !doctor->ctl->json && ctl_screen_of(stdout).is_terminal && !doctor->shows_passed;
+    doctor->hides_passed = !doctor->ctl->json && !doctor->is_verbose;
     if (is_remote(doctor)) {
         examine_remote(doctor);
     } else if (doctor_is_node_file(doctor->path)) {
@@ -130,8 +129,8 @@ take_argument(void *owner, const struct options *line)
     struct doctor *doctor = owner;
     if (options_is(line, "user")) {
         doctor->user = line->value;
-    } else if (options_is(line, "passed")) {
-        doctor->shows_passed = true;
+    } else if (options_is(line, "verbose") || options_is(line, "passed")) {
+        doctor->is_verbose = true;
     } else if (doctor->path == NULL) {
         doctor->path = line->value;
     } else if (doctor->call_size == COUNT_OF(doctor->call)) {

@@ -21,7 +21,7 @@
 enum doctor_state {
     DOCTOR_OK = 0,
     DOCTOR_SKIPPED, /* it cannot be known, or not yet; `help` says from when on */
-    DOCTOR_NOTE,    /* advice: always shown, but "ok" for scripts and the exit code */
+    DOCTOR_NOTE,    /* a caution: always shown, but it leaves the exit code alone */
     DOCTOR_WARNING, /* it works, but not as it should, or not for long */
     DOCTOR_FAULT,
 };
@@ -45,10 +45,10 @@ struct doctor {
     bool is_blocked;         /* somebody has its port: perhaps itself, and does not tell us */
     const char *group;       /* "files"; printed with its first finding */
     bool group_is_printed;
-    json_t *findings;  /* for -o json; else NULL */
-    json_t *report;    /* /v1/findings of the running bridge, with the verdict; or NULL */
-    bool shows_passed; /* --passed */
-    bool hides_passed; /* only warnings and faults are printed */
+    json_t *findings; /* for -o json; else NULL */
+    json_t *report;   /* /v1/findings of the running bridge, with the verdict; or NULL */
+    bool is_verbose;
+    bool hides_passed; /* only notes, warnings and faults are printed */
     size_t hidden_count;
     size_t symptom_count; /* hidden findings that a shown one explains */
     size_t known_count;   /* findings that are silenced or acknowledged */

@@ -19,8 +19,9 @@ state_name(enum doctor_state state)
 {
     switch (state) {
     case DOCTOR_OK:
-    case DOCTOR_NOTE:
         return "ok";
+    case DOCTOR_NOTE:
+        return "note";
     case DOCTOR_SKIPPED:
         return "skipped";
     case DOCTOR_WARNING:
@@ -45,7 +46,7 @@ print_finding(struct doctor *doctor, enum doctor_state state, const char *what, 
         (void)printf("%s\n", doctor->group);
         doctor->group_is_printed = true;
     }
-    ctl_print_wrapped(11, "  %-8s %s", state == DOCTOR_NOTE ? "note" : state_name(state), what);
+    ctl_print_wrapped(11, "  %-8s %s", state_name(state), what);
     if (help != NULL) {
         ctl_print_wrapped(13, "           > %s", help);
     }

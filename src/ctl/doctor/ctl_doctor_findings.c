@@ -17,8 +17,8 @@ add_listener_hint(const struct doctor *doctor, const json_t *finding, struct rea
         if (strcmp(link->name, name) != 0) {
             continue;
         }
-        if (alert[0] != '\0' && strstr(ctl_text(finding, "cause"), alert) != NULL) {
-            return; /* the finding has it already */
+        if (ctl_text(finding, "side")[0] != '\0') {
+            return; /* the finding names a refused certificate already */
         }
         if (link->accept && alert[0] != '\0') {
             reason_add(remedy, "; but at a recent dial of this bridge, %s", alert);
@@ -55,9 +55,11 @@ show_finding(struct doctor *doctor, const json_t *findings, const json_t *findin
     bool is_own = ctl_is(finding, "bridge", ctl_text(doctor->status, "bridge"));
     enum doctor_state state = ctl_is(finding, "severity", "failed")         ? DOCTOR_FAULT
                               : ctl_is(finding, "severity", "acknowledged") ? DOCTOR_SKIPPED
-                              : ctl_is(finding, "severity", "note")         ? DOCTOR_OK
+                              : ctl_is(finding, "severity", "note")         ? DOCTOR_NOTE
                                                                             : DOCTOR_WARNING;
-    if (doctor->hides_passed && state >= DOCTOR_WARNING && is_symptom(findings, finding)) {
+    /* A script may look for a symptom, so a pipe gets them all. */
+    if (doctor->hides_passed && ctl_screen_of(stdout).is_terminal && state >= DOCTOR_WARNING &&
+        is_symptom(findings, finding)) {
         doctor->warnings += state == DOCTOR_WARNING;
         doctor->faults += state == DOCTOR_FAULT;
         doctor->symptom_count++;

@@ -14,12 +14,12 @@ show_algorithm(struct doctor *doctor, const struct config_link *link, const json
     bool is_denied = strcmp(wanted, "system") != 0 && strcmp(wanted, used) != 0;
     reason_set(&help, CONFIG_LINK_CONGESTION_ADVICE, wanted, wanted);
     if (ctl_flag(socket, "replaces_bbr")) {
-        doctor_find(doctor, DOCTOR_OK, NULL,
+        doctor_find(doctor, DOCTOR_NOTE, NULL,
             "link %s uses the congestion control %s for now, since its acknowledgements wait in a "
             "long queue",
             link->name, used);
     } else {
-        doctor_find(doctor, DOCTOR_OK, is_denied ? help.text : NULL,
+        doctor_find(doctor, is_denied ? DOCTOR_NOTE : DOCTOR_OK, is_denied ? help.text : NULL,
             "link %s uses the congestion control %s", link->name, used);
     }
 }

@@ -175,14 +175,9 @@ static void
 look_at_members(struct doctor *doctor)
 {
     const json_t *cluster = ctl_at(doctor->status, "cluster");
-    if (!json_is_true(ctl_at(cluster, "has_servers"))) {
-        return;
-    }
-    doctor_find(doctor, DOCTOR_OK, NULL,
-        "MPREG servers count this bridge in their votes only after it connects: for 5 s, or "
-        "40 s in a cluster of 20 or more");
-    if (count_members_without_bridges(cluster) == 1) {
-        doctor_find(doctor, DOCTOR_OK, NULL,
+    if (json_is_true(ctl_at(cluster, "has_servers")) &&
+        count_members_without_bridges(cluster) == 1) {
+        doctor_find(doctor, DOCTOR_NOTE, NULL,
             "the bridge reaches one MPREG server: a topic published within 0.4 s of its restart "
             "does not cross for 30 s, unless the server has %s in its peers",
             ctl_text(cluster, "url"));

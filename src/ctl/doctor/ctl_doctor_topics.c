@@ -8,7 +8,7 @@ doctor_look_at_topics(struct doctor *doctor)
     doctor_begin(doctor, "topics");
     for (int of_topics = 1; of_topics >= 0; of_topics--) {
         if (ctl_topics_lack_transit(doctor->links, of_topics != 0)) {
-            doctor_find(doctor, DOCTOR_OK, NULL, "%s: %s", of_topics != 0 ? "topics" : "services",
+            doctor_find(doctor, DOCTOR_NOTE, NULL, "%s: %s", of_topics != 0 ? "topics" : "services",
                 CTL_NO_TRANSIT_TEXT);
         }
     }
