@@ -386,6 +386,23 @@ ctl_sync_run_there(
     return code;
 }
 
+json_t *
+ctl_sync_ask_there(const struct peering *peer, const char *sibling, const char *words)
+{
+    struct buf line = ctl_buf(SIZE_MAX);
+    struct buf said = ctl_buf(CTL_HTTP_BODY_MAX);
+    buf_add_text(&line, words);
+    buf_add_text(&line, " -o json 2>/dev/null");
+    buf_add_u8(&line, '\0');
+    CHECK(!line.overflowed);
+    (void)run_ssh(
+        &(struct sync){ .peer = peer, .words = (const char *)line.data }, sibling, SPAN(""), &said);
+    json_t *answer = json_loadb((const char *)said.data, said.size, 0, NULL);
+    buf_destroy(&line);
+    buf_destroy(&said);
+    return answer;
+}
+
 /* A bridge rereads a changed certificate file after a second. So often, and at this interval, a difference is checked again. */
 #define RECHECKS_MAX        8
 #define RECHECK_INTERVAL_NS (250 * MS_NS)

@@ -19,6 +19,10 @@ void ctl_sync_all(const struct peering *peer, json_t *results, FILE *out);
 int ctl_sync_run_there(
     const struct peering *peer, const char *sibling, const char *words, json_t *results, FILE *out);
 
+/* After ctl_sync_run_there(): the same with `-o json`, and without a report. Returns its output, for json_decref(); or NULL. */
+MUST_CHECK json_t *ctl_sync_ask_there(
+    const struct peering *peer, const char *sibling, const char *words);
+
 /* The item of `results` for a sibling, or NULL. */
 json_t *ctl_sync_find_result(const json_t *results, const char *sibling);
 

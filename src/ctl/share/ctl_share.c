@@ -365,7 +365,7 @@ describe_result(const struct sharing *sharing, enum peering_reload result)
     return result != PEERING_RELOADED ? "The bridge does not answer. The change is stored, and "
                                         "takes effect when it is started or wakes up.\n"
            : sharing->shares          ? "The change is in effect.\n"
-                                      : SHARE_HOLDS_LINE;
+                                      : "The unshare holds until you share these names.\n";
 }
 
 static void

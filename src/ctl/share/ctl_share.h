@@ -6,8 +6,6 @@
 #include "config/policy/policy_edit.h"
 #include "ctl/peer/ctl_peer.h"
 
-#define SHARE_HOLDS_LINE "The unshare holds until you share these names.\n"
-
 /* One pattern of the command line, or one section of a --transit. */
 struct share_item {
     struct policy_scope scope;

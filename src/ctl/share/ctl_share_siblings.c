@@ -198,13 +198,15 @@ repeat_there(struct sharing *sharing, const json_t *bridges, json_t *results, FI
             !(sharing->shares ? standing == SIBLING_BEHIND : standing > SIBLING_CLOSED)) {
             continue;
         }
-        /* The command also exits with 2 there if it cannot reach this bridge. */
-        if (ctl_sync_run_there(sharing->peer, name, (const char *)words.data, results, out) ==
-                APP_OK ||
-            strstr(ctl_text(ctl_sync_find_result(results, name), "output"), SHARE_HOLDS_LINE) !=
-                NULL) {
+        /* An unshare also exits with 2 there if it cannot reach this bridge. A repetition changes nothing, and its JSON tells. */
+        int code = ctl_sync_run_there(sharing->peer, name, (const char *)words.data, results, out);
+        json_t *again = code == APP_DIFFERENT && share_state_changes(sharing) && !sharing->shares
+                            ? ctl_sync_ask_there(sharing->peer, name, (const char *)words.data)
+                            : NULL;
+        if (code == APP_OK || json_is_true(json_object_get(again, "in_effect"))) {
             (void)json_object_set_new(confirmed, name, json_true());
         }
+        json_decref(again);
     }
     buf_destroy(&words);
     json_decref(expected);
