@@ -84,21 +84,21 @@ check_obstacle(
     struct admin_bridge *admin, const struct admin_link *link, enum policy_direction direction)
 {
     struct findings *findings = &admin->alerts.findings;
-    json_t *found = admin_topics_obstacle(link, direction);
-    const struct span name = admin_get_span(found, "name");
+    const struct topic_obstacle obstacle = admin_topics_obstacle(link, direction);
     struct reason cause;
     struct finding finding = { FINDING_TOPICS_BLOCKED, link->stats.name, .link = link->stats.name,
-        .cause = cause.text, .remedy = admin_get_text(found, "remedy"),
-        .party = span_is(name, "slow_subscriber")        ? PARTY_CLUSTER
-                 : span_is(name, "partner_has_no_rules") ? PARTY_PARTNER_BRIDGE
-                                                         : PARTY_OF_ROW };
+        .cause = cause.text, .remedy = obstacle.remedy,
+        .party = obstacle.kind == OBSTACLE_SLOW_SUBSCRIBER        ? PARTY_CLUSTER
+                 : obstacle.kind == OBSTACLE_PARTNER_HAS_NO_RULES ? PARTY_PARTNER_BRIDGE
+                                                                  : PARTY_OF_ROW };
     const struct reason key = key_of_interest(link);
     const struct span interest = span_from_text(key.text);
     /* A bridge that has started or taken over has seen no topic pass, so it goes by its predecessor. */
     bool was_stopped = flow_conditions_are_kept(admin, FLOW_EXPORTS_STOPPED, interest);
     if (direction == POLICY_EXPORT &&
-        is_interest_unchanged(findings, interest, name.size == 0 || was_stopped) &&
-        (span_is(name, "no_common_topic") || (span_is(name, "no_rules") && link->is_up))) {
+        is_interest_unchanged(findings, interest, obstacle.kind == OBSTACLE_NONE || was_stopped) &&
+        (obstacle.kind == OBSTACLE_NO_COMMON_TOPIC ||
+            (obstacle.kind == OBSTACLE_NO_RULES && link->is_up))) {
         finding.topic = find_exported_topic(link);
         if (finding.topic.size > 0 || was_stopped ||
             NOTED_LAST(findings, link_notes, finding.link)->has_stopped_exports) {
@@ -118,15 +118,14 @@ check_obstacle(
             span_from(key.text, session_name_link(link->stats.name).size + 1));
     }
     /* Rules that have never met the partner's present wishes may be wrong at either end. */
-    if (finding.kind == FINDING_TOPICS_BLOCKED && span_is(name, "no_common_topic")) {
+    if (finding.kind == FINDING_TOPICS_BLOCKED && obstacle.kind == OBSTACLE_NO_COMMON_TOPIC) {
         finding.party_link = link->stats.name;
     }
-    if (finding.remedy[0] != '\0') {
+    if (finding.remedy != NULL) {
         reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),
-            admin_bridge_direction(direction), admin_get_text(found, "reason"));
+            admin_bridge_direction(direction), obstacle.reason.text);
         findings_report(admin, &finding);
     }
-    json_decref(found);
     return finding.kind == FINDING_TOPICS_STOPPED && !findings_is_silenced(admin, &finding);
 }
 
@@ -186,21 +185,9 @@ check_partner(struct admin_bridge *admin, const struct admin_link *link)
     }
 }
 
-static bool
-is_result(const char *name, enum topic_result result)
-{
-    return strcmp(name, topic_result_name(result)) == 0;
-}
-
-static bool
-is_of_lost_member(const char *result)
-{
-    return is_result(result, TOPIC_NODE_DOWN) || is_result(result, TOPIC_UNCERTAIN);
-}
-
 /* Limits, policies and memory are the bridge's, which is the party of the finding's row. */
 static enum finding_party
-party_of_loss(const char *result, enum policy_direction direction)
+party_of_loss(enum topic_result result, enum policy_direction direction)
 {
     static const enum finding_party parties[TOPIC_RESULT_COUNT][2] = {
         [TOPIC_LINK_DOWN] = { [POLICY_EXPORT] = PARTY_PATH, [POLICY_IMPORT] = PARTY_PATH },
@@ -215,12 +202,7 @@ party_of_loss(const char *result, enum policy_direction direction)
         [TOPIC_LATE_REPLY] = { [POLICY_EXPORT] = PARTY_CLUSTER,
             [POLICY_IMPORT] = PARTY_PARTNER_CLUSTER },
     };
-    for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_RESULT_COUNT; i++) {
-        if (is_result(result, i)) {
-            return parties[i][direction];
-        }
-    }
-    return PARTY_OF_ROW;
+    return parties[result][direction];
 }
 
 /* For how long each round has found that a link or a kind of loss is back to normal. */
@@ -237,11 +219,11 @@ duration_of(struct findings *findings, const struct admin_link *link, struct spa
  */
 static bool
 is_of_closed_link(
-    const struct admin_link *link, enum policy_direction direction, const char *result)
+    const struct admin_link *link, enum policy_direction direction, enum topic_result result)
 {
     enum bridge_link_view view = bridge_link_view(&link->stats);
-    return (is_result(result, TOPIC_LINK_DOWN) ||
-               (is_result(result, TOPIC_UNCERTAIN) && direction == POLICY_EXPORT)) &&
+    return (result == TOPIC_LINK_DOWN ||
+               (result == TOPIC_UNCERTAIN && direction == POLICY_EXPORT)) &&
            (view == BRIDGE_LINK_DISABLED || view == BRIDGE_LINK_DRAINED);
 }
 
@@ -308,12 +290,10 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
         return;
     }
     const struct stream_gap gap = *found;
-    json_t *times =
-        json_pack("{s:o,s:o}", "from", admin_time(gap.from), "until", admin_time(gap.until));
     struct reason cause;
     reason_set(&cause, "link %.*s: %s, so publications between %s and %s may be missing",
-        SPAN_ARGS(link->stats.name), stream_gap_text(&gap).text, admin_get_text(times, "from"),
-        admin_get_text(times, "until"));
+        SPAN_ARGS(link->stats.name), stream_gap_text(&gap).text, log_sink_time(gap.from).text,
+        log_sink_time(gap.until).text);
     /* The monotonic clock reaches back only to the host's start. */
     uint64_t age_ns = wall_between(gap.from, link->now.wall);
     const struct instant since = { link->now.mono.ns > age_ns ? link->now.mono.ns - age_ns : 1 };
@@ -356,7 +336,6 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
         .needs_repair = gap.cause != GAP_MEMBER_DOWN,
     };
     findings_report(admin, &finding);
-    json_decref(times);
 }
 
 static void
@@ -397,17 +376,16 @@ has_carried_well(const struct admin_link *link, uint64_t up_ns, uint64_t age_ns)
 
 /* Whether a backlog that waits for a subscriber has lost publications with `result`. Those that were sent once end as uncertain. */
 static bool
-is_of_unread_backlog(const struct admin_link *link, const char *result)
+is_of_unread_backlog(const struct admin_link *link, enum topic_result result)
 {
-    enum topic_result limit = is_result(result, TOPIC_EXPIRED)     ? TOPIC_EXPIRED
-                              : is_result(result, TOPIC_UNCERTAIN) ? TOPIC_UNCERTAIN
-                                                                   : TOPIC_QUEUE_FULL;
+    if (result != TOPIC_EXPIRED && result != TOPIC_UNCERTAIN && result != TOPIC_QUEUE_FULL) {
+        return false;
+    }
     EACH_BACKLOG (link, stream) {
-        bool may_be_cause =
-            limit != TOPIC_UNCERTAIN || admin_backlog_used_percent(&stream) >= AT_LIMIT_PERCENT;
-        if (may_be_cause && stream.books.results[limit] > 0 &&
-            findings_is_backlog_unread(link, &stream)) {
-            return is_result(result, limit);
+        if ((result != TOPIC_UNCERTAIN ||
+                admin_backlog_used_percent(&stream) >= AT_LIMIT_PERCENT) &&
+            stream.books.results[result] > 0 && findings_is_backlog_unread(link, &stream)) {
+            return true;
         }
     }
     return false;
@@ -415,8 +393,8 @@ is_of_unread_backlog(const struct admin_link *link, const char *result)
 
 /* Whether the latest loss, `age_ns` ago, was one of such a backlog. The subscriber may have returned since. Each round must ask. */
 static bool
-was_of_unread_backlog(struct findings *findings, const struct admin_link *link, const char *result,
-    struct span key, uint64_t age_ns)
+was_of_unread_backlog(struct findings *findings, const struct admin_link *link,
+    enum topic_result result, struct span key, uint64_t age_ns)
 {
     const struct instant unread_at = is_of_unread_backlog(link, result)
                                          ? link->now.mono
@@ -509,31 +487,29 @@ static bool
 check_losses(struct admin_bridge *admin, const struct admin_link *link,
     enum policy_direction direction, struct reason *summary)
 {
-    json_t *losses = admin_topics_losses(link, direction);
     uint64_t up_ns = link->is_up ? duration_of(&admin->alerts.findings, link, link->stats.name) : 0;
     bool is_recent = false;
-    for (size_t i = 0; i < json_array_size(losses); i++) {
-        const json_t *loss = json_array_get(losses, i);
-        const char *result = admin_get_text(loss, "result");
-        json_int_t count = json_integer_value(json_object_get(loss, "count"));
+    for (struct topic_loss loss = {}; admin_topics_next_loss(link, direction, &loss);) {
+        enum topic_result result = loss.result;
         struct reason cause;
         struct reason message;
-        const struct reason key = admin_topics_key(link, direction, result, SPAN(""));
-        uint64_t age_ns = admin_topics_age(link, key, (uint64_t)count);
+        const struct reason key =
+            admin_topics_key(link, direction, topic_result_name(result), SPAN(""));
+        uint64_t age_ns = admin_topics_age(link, key, loss.count);
         if (is_intended(admin, link, span_from_text(key.text),
                 is_of_closed_link(link, direction, result), age_ns)) {
             continue;
         }
-        reason_add(summary, "%s %s on %s", summary->text[0] == '\0' ? ":" : ",", result,
-            admin_bridge_direction(direction));
+        reason_add(summary, "%s %s on %s", summary->text[0] == '\0' ? ":" : ",",
+            topic_result_name(result), admin_bridge_direction(direction));
         reason_set(&message,
             "Link %.*s has lost publications in the last 5m%s; see mpregctl doctor",
             SPAN_ARGS(link->stats.name), summary->text);
         reason_set(&cause,
-            "link %.*s has lost publications on %s (%" JSON_INTEGER_FORMAT
+            "link %.*s has lost publications on %s (%" PRIu64
             " for this reason since the start): %s",
-            SPAN_ARGS(link->stats.name), admin_bridge_direction(direction), count,
-            admin_get_text(loss, "reason"));
+            SPAN_ARGS(link->stats.name), admin_bridge_direction(direction), loss.count,
+            loss.reason.text);
         if (direction == POLICY_EXPORT) {
             admin_topics_add_books_text(&cause, link);
         }
@@ -542,14 +518,15 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .subject = link->stats.name,
             .link = link->stats.name,
             .cause = cause.text,
-            .remedy = json_string_value(json_object_get(loss, "remedy")),
+            .remedy = loss.remedy,
             .party = party_of_loss(result, direction),
             .alert_message = message.text,
-            .alert_delay_s = is_of_lost_member(result) ? FINDINGS_TOGETHER_S : 0,
+            .alert_delay_s =
+                result == TOPIC_NODE_DOWN || result == TOPIC_UNCERTAIN ? FINDINGS_TOGETHER_S : 0,
             .has_ended = have_losses_stopped(
                 &admin->alerts.findings, span_from_text(key.text), link->now.mono, age_ns),
-            .is_uncertain = is_result(result, TOPIC_UNCERTAIN),
-            .needs_repair = is_result(result, TOPIC_DISK_FAILED),
+            .is_uncertain = result == TOPIC_UNCERTAIN,
+            .needs_repair = result == TOPIC_DISK_FAILED,
             .since = start_of_loss(&admin->alerts.findings, span_from_text(key.text)),
         };
         bool is_of_path = finding.party == PARTY_PATH;
@@ -563,7 +540,7 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             finding.remedy =
                 "ask the partner to keep its subscriber running, or raise the limits of keep";
         }
-        if (direction == POLICY_EXPORT && is_result(result, TOPIC_UNCERTAIN) && !is_unread &&
+        if (direction == POLICY_EXPORT && result == TOPIC_UNCERTAIN && !is_unread &&
             has_carried_well(link, up_ns, age_ns)) {
             finding.party = PARTY_PARTNER_CLUSTER;
             finding.remedy =
@@ -576,7 +553,6 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
         }
         findings_report(admin, &finding);
     }
-    json_decref(losses);
     return is_recent;
 }
 

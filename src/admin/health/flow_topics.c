@@ -158,14 +158,14 @@ static void
 find_local_fault(const struct flow_round *round, const struct flow *flow, struct flow_fault *fault)
 {
     const struct admin_link link = link_of(round, flow);
-    json_t *obstacle = admin_topics_obstacle(&link, POLICY_IMPORT);
-    const struct span name = admin_get_span(obstacle, "name");
-    if (admin_get_span(obstacle, "remedy").size > 0) {
+    const struct topic_obstacle obstacle = admin_topics_obstacle(&link, POLICY_IMPORT);
+    if (obstacle.remedy != NULL) {
         *fault =
-            (struct flow_fault){ .party = span_is(name, "slow_subscriber") ? PARTY_CLUSTER
-                                          : span_is(name, "no_carrier")    ? PARTY_BRIDGE
-                                                                           : PARTY_PARTNER_BRIDGE };
-        reason_set(&fault->text, "%s", admin_get_text(obstacle, "reason"));
+            (struct flow_fault){ .party = obstacle.kind == OBSTACLE_SLOW_SUBSCRIBER ? PARTY_CLUSTER
+                                          : obstacle.kind == OBSTACLE_NO_CARRIER
+                                              ? PARTY_BRIDGE
+                                              : PARTY_PARTNER_BRIDGE };
+        fault->text = obstacle.reason;
     } else if (fault->cause != LINK_CAUSE_NONE && flow->origin.size > 0 && knows_ways(&link) &&
                json_object_getn(round->taken, (const char *)flow->origin.data, flow->origin.size) ==
                    NULL) {
@@ -173,7 +173,6 @@ find_local_fault(const struct flow_round *round, const struct flow *flow, struct
             .text = { "the hub has no usable path to its origin" },
             .remedy = "ask the partner to run mpregctl doctor" };
     }
-    json_decref(obstacle);
 }
 
 static struct flow_fault

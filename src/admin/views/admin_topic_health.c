@@ -9,6 +9,8 @@
 /* More than waits while a connection to a server is being opened. */
 #define STALLED_SIZE ((size_t)1024 * 1024)
 
+#define NO_OBSTACLE ((struct topic_obstacle){ .kind = OBSTACLE_NONE })
+
 /* ---- The sessions of a link ---- */
 
 bool
@@ -62,22 +64,22 @@ admin_topics_outcome(enum topic_result result)
 
 /* ---- Obstacles ---- */
 
-/* `remedy` is NULL for a state that is normal, or that is reported elsewhere. */
-static json_t *
-obstacle(const char *name, const char *reason, const char *remedy)
+static struct topic_obstacle
+obstacle(enum topic_obstacle_kind kind, const char *reason, const char *remedy)
 {
-    return json_pack(
-        "{s:s,s:o,s:s?}", "name", name, "reason", admin_string(reason), "remedy", remedy);
+    struct topic_obstacle found = { .kind = kind, .remedy = remedy };
+    reason_set(&found.reason, "%s", reason);
+    return found;
 }
 
-json_t *
+struct topic_obstacle
 admin_link_obstacle(const struct admin_link *link)
 {
-    return link->is_up ? json_null() : obstacle("link_down", "the link is not up", NULL);
+    return link->is_up ? NO_OBSTACLE : obstacle(OBSTACLE_LINK_DOWN, "the link is not up", NULL);
 }
 
 /* The link carries. */
-static json_t *
+static struct topic_obstacle
 export_obstacle(const struct admin_link *link, struct session_topics_view session)
 {
     const struct text_list *wanted = &session.heard->patterns;
@@ -86,22 +88,24 @@ export_obstacle(const struct admin_link *link, struct session_topics_view sessio
         for (uint32_t k = 0; k < made.count * wanted->count; k++) {
             if (pubsub_patterns_overlap(
                     made.items[k / wanted->count], wanted->items[k % wanted->count])) {
-                return json_null();
+                return NO_OBSTACLE;
             }
         }
     }
     return wanted->count == 0
-               ? obstacle("no_interest", "the partner has no subscriber", NULL)
-               : obstacle("no_common_topic", "no export rule makes a topic that the partner wants",
+               ? obstacle(OBSTACLE_NO_INTEREST, "the partner has no subscriber", NULL)
+               : obstacle(OBSTACLE_NO_COMMON_TOPIC,
+                     "no export rule makes a topic that the partner wants",
                      ADMIN_COMPARE_RULES_TEXT);
 }
 
 /* Likewise. */
-static json_t *
+static struct topic_obstacle
 import_obstacle(const struct admin_link *link, struct session_topics_view session, bool is_hub)
 {
     if (session.feed_size > STALLED_SIZE) {
-        return obstacle("slow_subscriber", "publications wait for a server or node of our cluster",
+        return obstacle(OBSTACLE_SLOW_SUBSCRIBER,
+            "publications wait for a server or node of our cluster",
             "look for a subscriber that does not read; the log names its server "
             "(feed.interrupted)");
     }
@@ -112,21 +116,21 @@ import_obstacle(const struct admin_link *link, struct session_topics_view sessio
         struct reason reason;
         reason_set(&reason, "publications wait for the subscribers of %.*s, which is silent",
             SPAN_ARGS(awaited));
-        return obstacle("silent_member", reason.text, NULL);
+        return obstacle(OBSTACLE_SILENT_MEMBER, reason.text, NULL);
     }
     for (uint32_t i = 0; i < admin_topic_rule_count(link, POLICY_IMPORT); i++) {
         if (admin_topic_rule(link, POLICY_IMPORT, i).is_wanted) {
-            return json_null();
+            return NO_OBSTACLE;
         }
     }
-    return obstacle("no_interest",
+    return obstacle(OBSTACLE_NO_INTEREST,
         is_hub ? "neither our cluster nor a partner asks for these topics: there is no subscriber, "
                  "or a block or a rule on the path excludes them"
                : "our cluster has no subscriber",
         NULL);
 }
 
-json_t *
+struct topic_obstacle
 admin_topics_obstacle(const struct admin_link *link, enum policy_direction direction)
 {
     const struct topics_view topics = admin_topics_of(link);
@@ -136,7 +140,7 @@ admin_topics_obstacle(const struct admin_link *link, enum policy_direction direc
     bool is_export = direction == POLICY_EXPORT;
     bool has_carrier = carrying != SESSION_NONE || sibling.size > 0;
     if (!topics.sides[direction].accepts) {
-        return obstacle("no_rules", "no rule accepts topics", NULL);
+        return obstacle(OBSTACLE_NO_RULES, "no rule accepts topics", NULL);
     }
     if (!link->is_up) {
         return admin_link_obstacle(link);
@@ -147,24 +151,42 @@ admin_topics_obstacle(const struct admin_link *link, enum policy_direction direc
         struct span other =
             is_here ? bridge_session_stats(link->admin->bridge, carrying).name : sibling;
         reason_set(&reason, "%s %.*s carries", is_here ? "link" : "sibling", SPAN_ARGS(other));
-        return obstacle("not_carrier", reason.text, NULL);
+        return obstacle(OBSTACLE_NOT_CARRIER, reason.text, NULL);
     }
     if (!(is_export ? session.heard->imports : session.heard->exports)) {
-        return obstacle("partner_has_no_rules",
+        return obstacle(OBSTACLE_PARTNER_HAS_NO_RULES,
             is_export ? "the partner imports no topics"
                       : "the partner exports no topics, or its bridge has not joined its cluster",
             "ask the partner to run mpregctl doctor: its bridge is not ready, or its policy has no "
             "rule for these topics");
     }
     if (is_export && session.heard->term == 0) {
-        return obstacle("not_carrier", "the partner does not carry over this link", NULL);
+        return obstacle(OBSTACLE_NOT_CARRIER, "the partner does not carry over this link", NULL);
     }
     if (!is_export && !has_carrier) {
-        return obstacle("no_carrier", "no bridge carries the partner's topics",
+        return obstacle(OBSTACLE_NO_CARRIER, "no bridge carries the partner's topics",
             "mpregctl status --all shows whether the bridges have joined the cluster");
     }
     return is_export ? export_obstacle(link, session)
                      : import_obstacle(link, session, bridge_passes_topics(link->admin->bridge));
+}
+
+json_t *
+admin_obstacle_describe(struct topic_obstacle found)
+{
+    static const char *const names[] = { [OBSTACLE_LINK_DOWN] = "link_down",
+        [OBSTACLE_NO_INTEREST] = "no_interest",
+        [OBSTACLE_NO_COMMON_TOPIC] = "no_common_topic",
+        [OBSTACLE_SLOW_SUBSCRIBER] = "slow_subscriber",
+        [OBSTACLE_SILENT_MEMBER] = "silent_member",
+        [OBSTACLE_NO_RULES] = "no_rules",
+        [OBSTACLE_NOT_CARRIER] = "not_carrier",
+        [OBSTACLE_PARTNER_HAS_NO_RULES] = "partner_has_no_rules",
+        [OBSTACLE_NO_CARRIER] = "no_carrier" };
+    return found.kind == OBSTACLE_NONE
+               ? json_null()
+               : json_pack("{s:s,s:o,s:s?}", "name", names[found.kind], "reason",
+                     admin_string(found.reason.text), "remedy", found.remedy);
 }
 
 /* ---- When counters grew ---- */
@@ -237,8 +259,9 @@ describe_full_backlogs(const struct admin_link *link, enum topic_result result, 
     return of_backlogs >= count ? all : waiting;
 }
 
-json_t *
-admin_topics_losses(const struct admin_link *link, enum policy_direction direction)
+bool
+admin_topics_next_loss(
+    const struct admin_link *link, enum policy_direction direction, struct topic_loss *loss)
 {
     static const char slow[] = "publish less; mpregctl links shows a slow link, mpregctl topics a "
                                "full backlog, and the log a server whose subscriber does not "
@@ -280,22 +303,35 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
                          ? bridge_carrying_session(link->admin->bridge, link->stats.index)
                          : bridge_link_stats(link->admin->bridge, link->stats.index).session_id;
     if (!link->is_sum && link->stats.session_id != shown) {
-        return json_array();
+        return false;
     }
     const struct topic_counters counters = admin_topic_counters(&whole, direction);
-    json_t *list = json_array();
-    for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_RESULT_COUNT; i++) {
+    for (enum topic_result i = loss->count == 0 ? TOPIC_FIRST_LOSS : loss->result + 1;
+         i < TOPIC_RESULT_COUNT; i++) {
         const char *name = topic_result_name(i);
         uint64_t count = counters.results[i];
         if (count > 0 && admin_topics_age(link, admin_topics_key(link, direction, name, SPAN("")),
                              count) < ADMIN_TOPICS_LOSS_NS) {
             const struct reason full = describe_full_backlogs(link, i, count);
             bool is_of_backlog = direction == POLICY_EXPORT && full.text[0] != '\0';
-            (void)json_array_append_new(
-                list, json_pack("{s:s,s:o,s:o,s:s?}", "result", name, "count", admin_u64(count),
-                          "reason", admin_string(is_of_backlog ? full.text : topic_result_text(i)),
-                          "remedy", is_of_backlog ? backlog_remedies[i] : remedies[i]));
+            *loss = (struct topic_loss){ i, count,
+                .remedy = is_of_backlog ? backlog_remedies[i] : remedies[i] };
+            reason_set(&loss->reason, "%s", is_of_backlog ? full.text : topic_result_text(i));
+            return true;
         }
+    }
+    return false;
+}
+
+json_t *
+admin_topics_losses(const struct admin_link *link, enum policy_direction direction)
+{
+    json_t *list = json_array();
+    for (struct topic_loss loss = {}; admin_topics_next_loss(link, direction, &loss);) {
+        (void)json_array_append_new(
+            list, json_pack("{s:s,s:o,s:o,s:s?}", "result", topic_result_name(loss.result), "count",
+                      admin_u64(loss.count), "reason", admin_string(loss.reason.text), "remedy",
+                      loss.remedy));
     }
     return list;
 }

@@ -252,8 +252,9 @@ describe_side(const struct admin_link *link, enum policy_direction direction)
         queued += bridge_topics_queued(bridge, id, direction);
     }
     return json_pack("{s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "accepts", side.accepts, "obstacle",
-        admin_topics_obstacle(link, direction), "losses", admin_topics_losses(link, direction),
-        "results", admin_counts(counters.results, TOPIC_RESULT_COUNT, topic_result_name), "lost",
+        admin_obstacle_describe(admin_topics_obstacle(link, direction)), "losses",
+        admin_topics_losses(link, direction), "results",
+        admin_counts(counters.results, TOPIC_RESULT_COUNT, topic_result_name), "lost",
         admin_u64(lost), "bytes", admin_u64(counters.bytes), "queued_bytes", admin_u64(queued),
         "passed_over", admin_u64(counters.passed_over));
 }
@@ -281,7 +282,8 @@ admin_topics_describe(const struct admin_link *link)
 json_t *
 admin_services_describe(const struct admin_link *link)
 {
-    json_t *json = json_pack("{s:o}", "obstacle", admin_link_obstacle(link));
+    json_t *json =
+        json_pack("{s:o}", "obstacle", admin_obstacle_describe(admin_link_obstacle(link)));
     bool has_services = admin_section_of(link, POLICY_SERVICES) != NULL;
     EACH_DIRECTION (direction) {
         const struct service_side side =

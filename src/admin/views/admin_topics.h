@@ -94,16 +94,49 @@ void admin_topics_add_books_text(struct reason *text, const struct admin_link *l
 /* The column of the books that counts the result: "delivered", "lost", "uncertain" or "released". */
 const char *admin_topics_outcome(enum topic_result result);
 
-/* Why nothing passes now: {name, reason, remedy}, or null. The first also applies to service records. */
-json_t *admin_link_obstacle(const struct admin_link *link);
-json_t *admin_topics_obstacle(const struct admin_link *link, enum policy_direction direction);
+enum topic_obstacle_kind {
+    OBSTACLE_NONE = 0,
+    OBSTACLE_LINK_DOWN,
+    OBSTACLE_NO_INTEREST,
+    OBSTACLE_NO_COMMON_TOPIC,
+    OBSTACLE_SLOW_SUBSCRIBER,
+    OBSTACLE_SILENT_MEMBER,
+    OBSTACLE_NO_RULES,
+    OBSTACLE_NOT_CARRIER,
+    OBSTACLE_PARTNER_HAS_NO_RULES,
+    OBSTACLE_NO_CARRIER,
+};
+
+struct topic_obstacle {
+    enum topic_obstacle_kind kind;
+    struct reason reason;
+    const char *remedy; /* NULL for a state that is normal, or that is reported elsewhere */
+};
+
+/* Why nothing passes now. The first also applies to service records. */
+struct topic_obstacle admin_link_obstacle(const struct admin_link *link);
+struct topic_obstacle admin_topics_obstacle(
+    const struct admin_link *link, enum policy_direction direction);
+/* {name, reason, remedy}, or null. */
+json_t *admin_obstacle_describe(struct topic_obstacle found);
 
 struct reason admin_topics_key(const struct admin_link *link, enum policy_direction direction,
     const char *kind, struct span name);
 /* The time since the counter with this key last changed; UINT64_MAX if it is 0. */
 uint64_t admin_topics_age(const struct admin_link *link, struct reason key, uint64_t count);
 
-/* The losses of the last 5 minutes; the time since a rule's last publication, or UINT64_MAX. */
+struct topic_loss {
+    enum topic_result result;
+    uint64_t count; /* since the start */
+    struct reason reason;
+    const char *remedy; /* or NULL */
+};
+
+/* The next kind of loss of the last 5 minutes; begin with a zeroed one. false: there is none. */
+bool admin_topics_next_loss(
+    const struct admin_link *link, enum policy_direction direction, struct topic_loss *loss);
+
+/* Those losses as a list; the time since a rule's last publication, or UINT64_MAX. */
 json_t *admin_topics_losses(const struct admin_link *link, enum policy_direction direction);
 uint64_t admin_topics_rule_age(const struct admin_link *link, enum policy_direction direction,
     const struct topic_rule_view *rule);
