@@ -52,7 +52,7 @@ verdict_of_list(const json_t *list, const json_t *messages, struct wall now)
             items[i].also_on = &others[i][k];
         }
     }
-    return verdict_describe(count > 0 ? items : NULL, messages, now);
+    return verdict_describe(count > 0 ? items : NULL, messages, SPAN_NONE, now);
 }
 
 #endif

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "admin/health/flows.h"
-#include "admin/health/verdict.h"
 #include "admin/ledger/baseline.h"
 #include "admin/stability/prunes.h"
 #include "admin/views/admin_topics.h"
@@ -129,15 +128,6 @@ judge_availability(const struct round *round, const struct bridge_link_stats *li
     }
 }
 
-static void
-judge_table(const struct round *round, const struct bridge_link_stats *link)
-{
-    if (link->diverged_ns != 0) {
-        tell(round, session_name_link(link->name), (int64_t)link->diverged_ns, 0,
-            "The functions of link %.*s differ from the partner's exports", SPAN_ARGS(link->name));
-    }
-}
-
 static uint64_t
 count_refusals(const struct bridge_link_stats *link)
 {
@@ -246,8 +236,11 @@ judge_tables(const struct round *round, uint32_t link)
     const struct bridge *bridge = round->admin->bridge;
     for (uint32_t id = link; id != SESSION_NONE; id = bridge_next_session(bridge, id)) {
         const struct bridge_link_stats session = bridge_session_stats(bridge, id);
-        if (!session.disabled && !session.drained && !session.is_vacant) {
-            judge_table(round, &session);
+        if (!session.disabled && !session.drained && !session.is_vacant &&
+            session.diverged_ns != 0) {
+            tell(round, session_name_link(session.name), (int64_t)session.diverged_ns, 0,
+                "The functions of link %.*s differ from the partner's exports",
+                SPAN_ARGS(session.name));
         }
     }
 }
@@ -634,15 +627,8 @@ is_first_round(const struct admin_bridge *admin)
 json_t *
 admin_alerts_describe_status(const struct admin_bridge *admin, const struct admin_call *call)
 {
-    json_t *verdict = findings_describe_verdict(admin, call->token, call->now.wall);
-    const struct span id = admin_get_span(verdict, "finding");
-    if ((is_first_round(admin) || admin->blocks.is_waiting) &&
-        (span_is(id, finding_row(FINDING_LINK_DOWN)->id) ||
-            span_is(id, finding_row(FINDING_CLUSTER_LOST)->id))) {
-        json_decref(verdict);
-        return verdict_describe_start(admin->name);
-    }
-    return verdict;
+    return findings_describe_start(
+        admin, call->token, is_first_round(admin) || admin->blocks.is_waiting, call->now.wall);
 }
 
 /* ---- Life ---- */

@@ -4,7 +4,6 @@
 
 #include <inttypes.h>
 
-#include "admin/health/finding_groups.h"
 #include "admin/store/admin_state_parts.h"
 #include "admin/views/admin_bridge.h"
 #include "base/minmax.h"

@@ -410,7 +410,7 @@ bool findings_is_group_acknowledged(
 bool findings_is_acknowledged(const struct admin_bridge *admin, const struct finding *finding);
 bool findings_is_silenced(const struct admin_bridge *admin, const struct finding *finding);
 
-/* finding_quota.c: whether to report this finding about one function. If not, the second function reports it together with others, last in the round. */
+/* finding_groups.c: whether to report this finding about one function. If not, the second function reports it together with others, last in the round. */
 bool findings_may_name(struct admin_bridge *admin, const struct finding *finding);
 void findings_report_unnamed(struct admin_bridge *admin);
 
@@ -421,7 +421,9 @@ struct finding_group {
     bool is_of_others; /* this function has recovered, and others have not */
 };
 
-/* finding_groups.c. false: the finding's alert is its own. */
+void finding_group_describe(
+    const struct finding *finding, uint32_t function_count, struct finding_group *group);
+/* false: the finding's alert is its own. */
 bool findings_find_group(
     const struct findings *findings, const struct finding *finding, struct finding_group *group);
 /* Once a round for each finding that has an alert: decide whether it shares that in the next round. */
@@ -580,6 +582,9 @@ json_t *findings_encode_all(const struct admin_bridge *admin);
 /* verdict_describe() for those findings. Error messages need `token`, which may be NULL. */
 json_t *findings_describe_verdict(
     const struct admin_bridge *admin, const struct admin_token *token, struct wall now);
+/* The same, but with `is_starting` it calls no link or cluster interrupted. */
+json_t *findings_describe_start(const struct admin_bridge *admin, const struct admin_token *token,
+    bool is_starting, struct wall now);
 
 /* findings_metrics.c */
 void findings_count_series(

@@ -97,6 +97,9 @@ read_old_text(struct finding_item *item)
 {
     const char *text = item->cause;
     bool names_ours = strstr(text, "our certificate") != NULL;
+    bool has_link_error =
+        item->kind == FINDING_LINK_DOWN || item->kind == FINDING_RECONNECT_FAILING ||
+        item->kind == FINDING_ADDRESS_FAILING || item->kind == FINDING_CALLS_REFUSED;
     item->code = finding_code_of(conn_cause_of_text(text), names_ours);
     if (item->kind == FINDING_CERTIFICATE_NOT_ACCEPTED) {
         item->code = (struct finding_code){ CAUSE_UNTRUSTED, SIDE_OURS };
@@ -104,9 +107,9 @@ read_old_text(struct finding_item *item)
         item->code = (struct finding_code){ CAUSE_JUST_STARTED, SIDE_NONE };
     } else if (strstr(text, "waits: the partner has no subscriber") != NULL) {
         item->code = (struct finding_code){ CAUSE_NO_SUBSCRIBER, SIDE_NONE };
-    } else if (finding_row(item->kind)->party == PARTY_BRIDGE
-                   ? item->kind != FINDING_SIBLING_UNREACHABLE
-                   : !names_ours && strstr(text, "CRL ") != NULL) {
+    } else if (item->kind == FINDING_SIBLING_UNREACHABLE) {
+        item->code.side = SIDE_NONE;
+    } else if (!has_link_error || (!names_ours && strstr(text, "CRL ") != NULL)) {
         item->code = (struct finding_code){ CAUSE_OTHER, SIDE_NONE };
     }
 }

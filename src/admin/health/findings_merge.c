@@ -225,8 +225,8 @@ findings_encode_all(const struct admin_bridge *admin)
 }
 
 json_t *
-findings_describe_verdict(
-    const struct admin_bridge *admin, const struct admin_token *token, struct wall now)
+findings_describe_start(const struct admin_bridge *admin, const struct admin_token *token,
+    bool is_starting, struct wall now)
 {
     struct merge merge = { .admin = admin };
     json_t *messages = NULL;
@@ -238,8 +238,16 @@ findings_describe_verdict(
         }
         (void)json_object_update(messages, admin->alerts.findings.shown.messages);
     }
-    json_t *verdict = verdict_describe(merge_all(&merge), messages, now);
+    json_t *verdict =
+        verdict_describe(merge_all(&merge), messages, is_starting ? admin->name : SPAN_NONE, now);
     json_decref(messages);
     arena_destroy(&merge.arena);
     return verdict;
+}
+
+json_t *
+findings_describe_verdict(
+    const struct admin_bridge *admin, const struct admin_token *token, struct wall now)
+{
+    return findings_describe_start(admin, token, false, now);
 }

@@ -187,10 +187,9 @@ add_functions(struct reason *text, const struct finding_item *lead, size_t count
         reason_add(text, "Functions");
     }
     /* The usual prefix of an import names the link already. */
-    const char *name = lead->function;
     size_t size = strlen(link);
-    bool is_prefixed =
-        count == 1 && !is_export && strncmp(name, link, size) == 0 && name[size] == '.';
+    bool is_prefixed = count == 1 && !is_export && strncmp(lead->function, link, size) == 0 &&
+                       lead->function[size] == '.';
     if (size > 0 && !is_prefixed) {
         reason_add(text, " %s %s", is_export ? "for" : "of", link);
     }
@@ -391,7 +390,6 @@ add_party(
     struct reason *text, const struct finding_item *findings, const struct finding_item *cause)
 {
     const char *partner = party_link_of(cause)[0] == '\0' ? "a partner" : party_link_of(cause);
-    bool is_untrusted = cause->code.cause == CAUSE_UNTRUSTED;
     switch (cause->party) {
     case PARTY_OF_ROW:
     case PARTY_BRIDGE:
@@ -399,8 +397,8 @@ add_party(
             is(cause->error_type, "deadline_exceeded") ? ", whose rule has too short a timeout"
                                                        : "");
         /* Siblings with different authorities refuse each other, and neither can tell which authority is the right one. */
-        if (cause->kind == FINDING_SIBLING_UNREACHABLE) {
-            reason_add(text, "%s%s", is_untrusted ? " or " : "", is_untrusted ? cause->bridge : "");
+        if (cause->kind == FINDING_SIBLING_UNREACHABLE && cause->code.cause == CAUSE_UNTRUSTED) {
+            reason_add(text, " or %s", cause->bridge);
         } else if (cause->kind == FINDING_SIBLINGS_DIFFER) {
             add_differing_siblings(text, cause);
         } else if (cause->kind == FINDING_TOPICS_BLOCKED && !is(cause->party_link, "")) {
@@ -505,6 +503,24 @@ mark_cut(struct reason *text)
     }
 }
 
+/* `lead` and `cause` are NULL for a verdict without a finding. */
+static json_t *
+encode(const char *state, const struct reason *text, struct wall since,
+    const struct finding_item *lead, const struct finding_item *cause)
+{
+    const struct finding_item none = finding_decode(NULL);
+    const char *party = cause == NULL ? NULL : finding_party_name(cause->party);
+    lead = lead != NULL ? lead : &none;
+    cause = cause != NULL ? cause : &none;
+    return json_pack("{s:s,s:o,s:o,s:s?,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "state", state, "text",
+        admin_string(text->text), "since", admin_time_or_null(since), "party", party, "bridge",
+        admin_string_or_null(cause->bridge), "link", admin_string_or_null(party_link_of(cause)),
+        "finding", admin_string_or_null(cause->id), "origin", admin_string_or_null(lead->origin),
+        "function", admin_string_or_null(lead->function), "topic",
+        admin_string_or_null(lead->topic), "party_federation",
+        admin_string_or_null(cause->party_federation));
+}
+
 static json_t *
 describe_problem(const struct finding_item *findings, const struct finding_item *lead,
     const json_t *messages, struct wall now)
@@ -512,8 +528,9 @@ describe_problem(const struct finding_item *findings, const struct finding_item 
     const struct finding_item *harmed = find_refused_function(findings, lead);
     const struct finding_item *cause = find_cause(findings, harmed);
     struct extent extent = measure(findings, lead, NULL);
-    const struct wall since = harmed->since;
-    extent.since = since.ns != 0 && since.ns < extent.since.ns ? since : extent.since;
+    if (harmed->since.ns != 0 && harmed->since.ns < extent.since.ns) {
+        extent.since = harmed->since;
+    }
     struct reason text = { "" };
     if (lead->is_covered || lead->kind == FINDING_ADDRESS_FAILING) {
         reason_add(&text, "Traffic passes with less redundancy");
@@ -535,45 +552,7 @@ describe_problem(const struct finding_item *findings, const struct finding_item 
         reason_add(&text, ". Also: %s", other.text);
     }
     mark_cut(&text);
-    return json_pack("{s:s,s:o,s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "state",
-        finding_severity_name(weigh(lead)), "text", admin_string(text.text), "since",
-        admin_time_or_null(extent.since), "party", finding_party_name(cause->party), "bridge",
-        admin_string(cause->bridge), "link", admin_string_or_null(party_link_of(cause)), "finding",
-        admin_string(cause->id), "origin", admin_string_or_null(lead->origin), "function",
-        admin_string_or_null(lead->function), "topic", admin_string_or_null(lead->topic),
-        "party_federation", admin_string_or_null(cause->party_federation));
-}
-
-/* A verdict without a finding. */
-static json_t *
-describe_text(const char *state, const char *text)
-{
-    return json_pack("{s:s,s:o,s:n,s:n,s:n,s:n,s:n,s:n,s:n,s:n,s:n}", "state", state, "text",
-        admin_string(text), "since", "party", "bridge", "link", "finding", "origin", "function",
-        "topic", "party_federation");
-}
-
-/* `known` is the first finding that is acknowledged or silenced, or NULL. */
-static json_t *
-describe_health(const struct finding_item *known)
-{
-    struct reason text = { "The bridges report no problem." };
-    if (known != NULL) {
-        reason_set(&text, "The bridges report only acknowledged or silenced problems, such as: %s",
-            known->cause);
-    }
-    return describe_text("ok", text.text);
-}
-
-json_t *
-verdict_describe_start(struct span bridge)
-{
-    struct reason text;
-    reason_set(&text, "Bridge %.*s has just started, and waits for its siblings and partners.",
-        SPAN_ARGS(bridge));
-    json_t *verdict = describe_text("warning", text.text);
-    (void)json_object_set_new(verdict, "count", admin_u64(1));
-    return verdict;
+    return encode(finding_severity_name(weigh(lead)), &text, extent.since, lead, cause);
 }
 
 /* Whether a function or topic is harmed, or the finding is urgent by its row or by an alert that is graver than a warning. */
@@ -621,20 +600,27 @@ leads_before(const struct finding_item *finding, const struct finding_item *lead
                                       : strcmp(finding->subject, lead->subject) < 0;
 }
 
+static const struct finding_item *
+find_root(const struct finding_item *findings, const struct finding_item *symptom)
+{
+    return find_cause(findings, find_refused_function(findings, symptom));
+}
+
 static bool
 has_listed_cause(const struct finding_item *findings, const struct finding_item *symptom)
 {
-    const struct finding_item *harmed = find_refused_function(findings, symptom);
-    const struct finding_item *cause = find_cause(findings, harmed);
-    return cause != harmed && weigh(cause) >= FINDING_SEVERITY_WARNING;
+    const struct finding_item *cause = find_root(findings, symptom);
+    return cause != find_refused_function(findings, symptom) &&
+           weigh(cause) >= FINDING_SEVERITY_WARNING;
 }
 
 json_t *
-verdict_describe(const struct finding_item *findings, const json_t *messages, struct wall now)
+verdict_describe(const struct finding_item *findings, const json_t *messages, struct span starting,
+    struct wall now)
 {
     const struct finding_item *lead = NULL;
-    size_t count = 0;
     const struct finding_item *known = NULL;
+    size_t count = 0;
     EACH (finding, findings) {
         known = known == NULL && weigh(finding) == FINDING_SEVERITY_ACKNOWLEDGED ? finding : known;
         if (weigh(finding) >= FINDING_SEVERITY_WARNING) {
@@ -642,8 +628,20 @@ verdict_describe(const struct finding_item *findings, const json_t *messages, st
             count += is(finding->explained_by, "") || !has_listed_cause(findings, finding);
         }
     }
-    json_t *verdict =
-        lead != NULL ? describe_problem(findings, lead, messages, now) : describe_health(known);
-    (void)json_object_set_new(verdict, "count", admin_u64(max_u64(count, lead != NULL)));
+    enum finding_kind root = lead == NULL ? FINDING_UNKNOWN : find_root(findings, lead)->kind;
+    bool waits = starting.size > 0 && (root == FINDING_LINK_DOWN || root == FINDING_CLUSTER_LOST);
+    struct reason text = { "The bridges report no problem." };
+    if (waits) {
+        reason_set(&text, "Bridge %.*s has just started, and waits for its siblings and partners.",
+            SPAN_ARGS(starting));
+    } else if (known != NULL) {
+        reason_set(&text, "The bridges report only acknowledged or silenced problems, such as: %s",
+            known->cause);
+    }
+    json_t *verdict = lead != NULL && !waits
+                          ? describe_problem(findings, lead, messages, now)
+                          : encode(waits ? "warning" : "ok", &text, (struct wall){}, NULL, NULL);
+    (void)json_object_set_new(
+        verdict, "count", admin_u64(waits ? 1 : max_u64(count, lead != NULL)));
     return verdict;
 }

@@ -11,13 +11,10 @@
 #include "admin/health/findings.h"
 
 /*
- * `findings` is the first of a merged list, or NULL. `messages` has the last error message for
- * the subject of a function's finding, and is NULL for a reader without a token. NULL: no memory.
+ * `findings` is the first of a merged list, or NULL. `messages` has the last error message for the subject of a function's finding,
+ * and is NULL for a reader without a token. `starting` names a bridge that cannot tell yet whether traffic passes, or is empty.
  */
-json_t *verdict_describe(
-    const struct finding_item *findings, const json_t *messages, struct wall now);
-
-/* For a new process, which cannot tell yet whether traffic passes. NULL: no memory. */
-json_t *verdict_describe_start(struct span bridge);
+json_t *verdict_describe(const struct finding_item *findings, const json_t *messages,
+    struct span starting, struct wall now);
 
 #endif
