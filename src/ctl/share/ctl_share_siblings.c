@@ -203,7 +203,7 @@ repeat_there(struct sharing *sharing, const json_t *bridges, json_t *results, FI
         json_t *again = code == APP_DIFFERENT && share_state_changes(sharing) && !sharing->shares
                             ? ctl_sync_ask_there(sharing->peer, name, (const char *)words.data)
                             : NULL;
-        if (code == APP_OK || json_is_true(json_object_get(again, "in_effect"))) {
+        if (code == APP_OK || ctl_flag(again, "in_effect")) {
             (void)json_object_set_new(confirmed, name, json_true());
         }
         json_decref(again);
