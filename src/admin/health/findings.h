@@ -552,7 +552,6 @@ void findings_check_backlogs(struct admin_bridge *admin, const struct admin_link
 /* Whether a backlog that is nearly full waits for a subscriber, here or on the sibling that sends. */
 bool findings_is_backlog_unread(const struct admin_link *link, const struct backlog_view *stream);
 void findings_check_backlog_files(struct admin_bridge *admin, struct now now);
-void findings_check_origins(struct admin_bridge *admin);
 void findings_check_records(struct admin_bridge *admin, struct now now);
 void ledger_findings_evaluate(struct admin_state *state, struct now now);
 /* Report `failures` with the party of its link's last refusal. Refusals that are usual for their function have no other finding. */

@@ -13,12 +13,8 @@ static const char *const cause_names[] = { "", "untrusted", "invalid_certificate
     "no_subscriber" };
 static const char *const side_names[] = { "", "ours", "partner" };
 
-#define MEMBER(key_, member_, ...)                                                                 \
-    {                                                                                              \
-        (key_), offsetof(struct finding_item, member_), __VA_ARGS__                                \
-    }
-
 /* clang-format off */
+#define MEMBER(key_, member_, type_) { (key_), offsetof(struct finding_item, member_), (type_) }
 static const struct member_row {
     const char *key;
     size_t offset;

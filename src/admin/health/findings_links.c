@@ -351,7 +351,7 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     if (outage.party == PARTY_OF_ROW || !findings_is_link_returning(link)) {
         outage.party = finding.party;
         outage.refused_dial = is_by_dial ? span_from_text(dial->reason.text) : SPAN_NONE;
-        outage.dial_code = code;
+        outage.dial_code = is_by_dial ? code : (struct finding_code){};
     }
     /* A sibling's link may return just before ours. */
     outage.since = cover != NULL ? outage.since : finding.since;

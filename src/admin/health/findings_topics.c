@@ -8,6 +8,7 @@
 #include "admin/views/admin_topics.h"
 #include "admin/views/earlier_figures.h"
 #include "base/minmax.h"
+#include "bridge/topics/origins/way_views.h"
 
 /* A loss this recent is still going on. */
 #define ONGOING_NS (3 * SEC_NS)
@@ -605,12 +606,32 @@ note_link(struct admin_bridge *admin, const struct admin_link *link)
     }
 }
 
+/* Topics that the chosen hub does not pass. */
+static void
+check_missing(struct admin_bridge *admin, const struct incomplete_origin *origin)
+{
+    struct reason cause;
+    reason_set(&cause, "the topics of %.*s come through %.*s, which does not pass",
+        SPAN_ARGS(origin->federation), SPAN_ARGS(origin->chosen));
+    for (uint32_t i = 0; i < origin->missing_count && i < COUNT_OF(origin->missing); i++) {
+        reason_add(&cause, "%s %s (%.*s has it)", i == 0 ? "" : ",",
+            reason_escape(origin->missing[i].topic).text, SPAN_ARGS(origin->missing[i].partner));
+    }
+    reason_add(
+        &cause, "%s", origin->missing_count > COUNT_OF(origin->missing) ? ", and others" : "");
+    findings_report(
+        admin, &(struct finding){ FINDING_WAYS_DIFFER, origin->federation, .cause = cause.text });
+}
+
 void
 findings_check_topics(struct admin_bridge *admin, struct now now)
 {
     findings_check_backlog_files(admin, now);
     check_stored_losses(admin, now);
-    findings_check_origins(admin);
+    for (struct incomplete_origin origin = {};
+         bridge_next_incomplete_origin(admin->bridge, &origin);) {
+        check_missing(admin, &origin);
+    }
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         struct admin_link link = {
             .admin = admin, .stats = { .index = i, .session_id = i }, .is_sum = true

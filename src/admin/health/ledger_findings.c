@@ -7,7 +7,6 @@
 #include <inttypes.h>
 #include <math.h>
 
-#include "admin/health/flow.h"
 #include "admin/health/flows.h"
 #include "admin/store/admin_state_parts.h"
 #include "admin/usage/ledger_rules.h"
@@ -194,18 +193,19 @@ struct refusal_notes {
 };
 
 /* Either end may be wrong about a certificate, so the verdict needs the link's error also after the repair. */
-static struct reason
-describe_refused_certificate(
-    const struct link_session_stats *session, const struct link_outage *outage)
+static struct finding_code
+describe_refused_certificate(struct reason *remark, const struct link_session_stats *session,
+    const struct link_outage *outage)
 {
-    struct reason remark = { "" };
     if (conn_cause_is_distrust(session->last_cause)) {
-        reason_set(&remark, ", after this error of the link: %s", session->last_reason);
-    } else if (outage->refused_dial.size > 0) {
-        reason_set(&remark, ", after a refused dial in the partner's name: %.*s",
+        reason_set(remark, ", after this error of the link: %s", session->last_reason);
+        return findings_code_of_end(session);
+    }
+    if (outage->refused_dial.size > 0) {
+        reason_set(remark, ", after a refused dial in the partner's name: %.*s",
             SPAN_ARGS(outage->refused_dial));
     }
-    return remark;
+    return outage->dial_code;
 }
 
 /* Whether an error was restored from a previous process. */
@@ -224,7 +224,7 @@ find_outage(const struct draft *draft, const struct ledger_error *error)
     }
     struct findings *findings = &draft->admin->alerts.findings;
     struct refusal_notes notes = *NOTED_LAST(findings, refusal_notes, draft->finding.subject);
-    struct reason remark;
+    struct reason remark = { "" };
     if (notes.party == PARTY_OF_ROW || notes.error_at_ns != error->last_at.mono.ns) {
         const struct bridge_link_stats link =
             bridge_link_stats(draft->admin->bridge, draft->flow.link);
@@ -232,18 +232,13 @@ find_outage(const struct draft *draft, const struct ledger_error *error)
         const struct link_outage *outage = findings_last_outage(findings, link.name);
         /* An outage that began long after the last refusal says nothing about it. */
         const struct instant began = outage->since.ns != 0 ? outage->since : outage->until;
-        remark = instant_between(error->last_at.mono, began) > FINDINGS_PRESENT_S * SEC_NS
-                     ? (struct reason){ "" }
-                     : describe_refused_certificate(link.session, outage);
+        notes.code = instant_between(error->last_at.mono, began) > FINDINGS_PRESENT_S * SEC_NS
+                         ? (struct finding_code){}
+                         : describe_refused_certificate(&remark, link.session, outage);
         bool is_of_outage = outage->party != PARTY_OF_ROW && !is_restored(draft, error);
-        notes = (struct refusal_notes){ party == PARTY_PATH && is_of_outage ? outage->party : party,
-            span_from_text(remark.text),
-            .error_at_ns = link.state == LINK_UP ? error->last_at.mono.ns : 0 };
-        if (notes.remark.size > 0) {
-            notes.code = conn_cause_is_distrust(link.session->last_cause)
-                             ? findings_code_of_end(link.session)
-                             : outage->dial_code;
-        }
+        notes.party = party == PARTY_PATH && is_of_outage ? outage->party : party;
+        notes.remark = span_from_text(remark.text);
+        notes.error_at_ns = link.state == LINK_UP ? error->last_at.mono.ns : 0;
     }
     notes.remark = round_notes_copy(&findings->notes, notes.remark);
     *NOTE(findings, refusal_notes, draft->finding.subject) = notes;
