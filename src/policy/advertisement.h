@@ -47,6 +47,7 @@ struct advertisement {
     uint32_t timeout_ms;   /* that the exporter allows a call, if above the default; else 0 */
     bool doubted;          /* a link that it passed before ours is damped, or its probes fail */
     bool unreachable;      /* such a link does not work; implies `doubted` */
+    bool lacks_worker;     /* the workers of all its providers are down; only for the record */
     bool uncompressed;     /* a rule on its way turns compression off */
     bool has_classes;      /* each bridge of its path honours the classes that a call names */
     struct cache_terms cache;

@@ -116,6 +116,7 @@ draw_route(struct world *world, struct link_route *route)
     advertisement->timeout_ms = (uint32_t)draw_number(world);
     advertisement->ttl_ns = draw_number(world);
     advertisement->doubted = prng_chance(&world->prng, 300);
+    advertisement->lacks_worker = prng_chance(&world->prng, 200);
     advertisement->unreachable = advertisement->doubted && prng_chance(&world->prng, 500);
     advertisement->uncompressed = prng_chance(&world->prng, 300);
     if (prng_chance(&world->prng, 300)) {

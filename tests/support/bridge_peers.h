@@ -60,6 +60,7 @@ rig_peer_status(struct rig *rig, const struct rig_peer *peer)
         .status = SPAN("ok"),
         .advertised_urls = { .items = &peer->url, .count = 1 },
         .extended = !rig->peers_are_plain,
+        .unavailable = peer->unavailable,
     };
     buf_reset(&rig->wire.out);
     status_encode(&rig->wire.out, &status, NULL, 0, SPAN("u1"));

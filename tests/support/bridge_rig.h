@@ -97,6 +97,7 @@ struct rig_peer {
     uint32_t call_count;
     struct fabric_response answers[RIG_CALLS_MAX]; /* to its own calls */
     uint32_t answer_count;
+    struct text_list unavailable; /* for its next STATUS */
 };
 
 /* A dial of a node of the cluster that has no outcome yet. */

@@ -161,7 +161,8 @@ link_frames_same_route(const struct link_route *a, const struct link_route *b)
            one->cost == two->cost && one->preference == two->preference &&
            one->timeout_ms == two->timeout_ms && one->ttl_ns == two->ttl_ns &&
            one->doubted == two->doubted && one->unreachable == two->unreachable &&
-           one->uncompressed == two->uncompressed && cache_terms_equal(&one->cache, &two->cache) &&
+           one->lacks_worker == two->lacks_worker && one->uncompressed == two->uncompressed &&
+           cache_terms_equal(&one->cache, &two->cache) &&
            span_equal(one->spec_digest, two->spec_digest) && span_equal(one->spec, two->spec);
 }
 

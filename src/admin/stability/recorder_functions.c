@@ -400,13 +400,25 @@ is_covered(const struct recorder *recorder, const struct record_subject *subject
                ask_engine(recorder, subject->link, &whole).service < FUNCTION_UNREACHABLE);
 }
 
+static bool
+is_provided(struct member *member, struct span name)
+{
+    const struct catalog_entry *entry = NULL;
+    while ((entry = catalog_next_named(member_catalog(member), name, entry)) != NULL) {
+        const struct function_key key = catalog_key(entry);
+        if (member_has_met(member, &key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Why a function is missing that this process has not seen go. */
 static struct record_state
 describe_absence(const struct recorder *recorder, const struct record_subject *subject)
 {
-    const struct catalog *catalog = member_catalog(bridge_member(recorder->bridge));
     bool is_kept_in = subject->key.kind == RECORD_EXPORT && subject->key.version.size == 0 &&
-                      catalog_next_named(catalog, subject->source, NULL) != NULL;
+                      is_provided(bridge_member(recorder->bridge), subject->source);
     return is_kept_in ? gone_for(PRUNE_POLICY_REJECTED, RECORD_PARTY_BRIDGE)
                       : describe_withdrawal(
                             LINK_LOSS_UNKNOWN, has_remote_provider(recorder->record, subject));
@@ -471,19 +483,27 @@ note_unreachable(
     }
 }
 
+/* A new function is down from its arrival. A pruned one keeps that reason until callers have it again. */
+static void
+note_unusable(
+    struct recorder *recorder, struct record_subject *subject, uint8_t party, uint64_t lost_ns)
+{
+    const struct record_state own = record_own_mark(recorder->record, subject).state;
+    note_unreachable(recorder, subject, party, lost_ns);
+    if (own.reason != RECORD_UP && !own.is_gone) {
+        record_note(recorder->record, subject,
+            (struct record_state){ RECORD_UNREACHABLE, party, false }, subject->touched_ms);
+    }
+}
+
 static void
 note_served(struct recorder *recorder, struct record_subject *subject)
 {
     struct record *record = recorder->record;
     const struct record_mark own = record_own_mark(record, subject);
     if (subject->key.kind == RECORD_IMPORT && recorder->lacks_callers) {
-        note_unreachable(
+        note_unusable(
             recorder, subject, RECORD_PARTY_CLUSTER, bridge_callers_lost_ns(recorder->bridge));
-        /* A new import is down from its arrival. A pruned one keeps that reason until callers have it again. */
-        if (own.state.reason != RECORD_UP && !own.state.is_gone) {
-            record_note(
-                record, subject, RECORD_STATE(RECORD_UNREACHABLE, CLUSTER), subject->touched_ms);
-        }
         return;
     }
     /* The subject of a version begins with its loss at a sibling, and this bridge had it before. */
@@ -508,7 +528,8 @@ evaluate(struct recorder *recorder, struct record_subject *subject)
 {
     struct record *record = recorder->record;
     const struct function_availability seen = ask_engine(recorder, subject->link, &subject->key);
-    uint8_t party = !seen.lacks_provider                   ? RECORD_PARTY_PATH
+    uint8_t party = !seen.lacks_provider && seen.service != FUNCTION_LACKS_WORKER
+                        ? RECORD_PARTY_PATH
                     : has_remote_provider(record, subject) ? RECORD_PARTY_PARTNER_CLUSTER
                                                            : RECORD_PARTY_CLUSTER;
     switch (seen.service) {
@@ -517,6 +538,10 @@ evaluate(struct recorder *recorder, struct record_subject *subject)
         break;
     case FUNCTION_UNREACHABLE:
         note_unreachable(recorder, subject, party, seen.lost_ns);
+        break;
+    case FUNCTION_LACKS_WORKER:
+        note_unusable(
+            recorder, subject, party, (uint64_t)(record->now_ms - subject->touched_ms) * MS_NS);
         break;
     case FUNCTION_DISPLACED:
         note_hidden(recorder, subject, gone_for(PRUNE_SUPERSEDED, RECORD_PARTY_CLUSTER));

@@ -97,6 +97,7 @@ create_tables(struct bridge *bridge, const struct bridge_link_config *links)
         .owner = bridge,
         .is_served = cluster_port_serves,
         .is_exact = cluster_port_is_exact,
+        .provider_state = cluster_port_provider_state,
         .passes_block = link_block_covers_path,
         .standing = siblings_standing,
         .cached_import_changed = purges_note_import,

@@ -8,7 +8,7 @@
 #include "policy/provider_class.h"
 #include "policy/steering.h"
 
-static_assert(LINK_TAG_ROUTE_CLASSES < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
+static_assert(LINK_TAG_ROUTE_LACKS_WORKER < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(LINK_TAG_HELLO_NO_RESUME < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(PATH_COUNT_MAX <= UINT8_MAX, "CALL counts its path in one byte");
 static_assert(NAME_SIZE_MAX <= UINT16_MAX, "CALL and REPLY give texts two bytes of size");
@@ -72,7 +72,7 @@ static enum link_result
 decode_route(struct span payload, struct arena *arena, struct link_route *route)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ROUTE_STEERING),
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ROUTE_LACKS_WORKER),
         TAG_BIT(LINK_TAG_ROUTE_TAG) | TAG_BIT(LINK_TAG_ROUTE_RESOURCE) |
             TAG_BIT(LINK_TAG_ROUTE_PATH));
     struct advertisement *advertisement = &route->advertisement;
@@ -103,6 +103,7 @@ decode_route(struct span payload, struct arena *arena, struct link_route *route)
     uint32_t doubt = optional_u32(&fields, LINK_TAG_ROUTE_DOUBTED);
     advertisement->doubted = doubt != 0;
     advertisement->unreachable = doubt == LINK_DOUBT_UNREACHABLE;
+    advertisement->lacks_worker = has(&fields, LINK_TAG_ROUTE_LACKS_WORKER);
     advertisement->uncompressed = has(&fields, LINK_TAG_ROUTE_UNCOMPRESSED);
     uint64_t cache_times = optional_u64(&fields, LINK_TAG_ROUTE_CACHE);
     advertisement->cache =

@@ -201,6 +201,7 @@ add_route(struct buf *out, const struct link_route *route)
     if (advertisement->has_classes) {
         add_classes(out, advertisement);
     }
+    add_flag(out, LINK_TAG_ROUTE_LACKS_WORKER, advertisement->lacks_worker);
     if (out->overflowed) {
         return 0;
     }

@@ -12,7 +12,7 @@
 #define LINK_TAG_CRITICAL 0x80u
 
 /* All tags of this version are below; a bit mask of them fits in 32 bits. */
-#define LINK_TAG_LIMIT 23u
+#define LINK_TAG_LIMIT 24u
 
 /* The value of LINK_TAG_ROUTE_DOUBTED for a route that is unreachable. */
 #define LINK_DOUBT_UNREACHABLE 2u
@@ -70,6 +70,7 @@ enum link_tag_route {
     LINK_TAG_ROUTE_CLASSES, /* the classes of the route's own path, without steering; it may be empty */
     LINK_TAG_ROUTE_ALL_CLASSES, /* advertisement.other_classes, if that is more */
     LINK_TAG_ROUTE_STEERING,
+    LINK_TAG_ROUTE_LACKS_WORKER,
 };
 
 enum link_tag_purge {

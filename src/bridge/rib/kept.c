@@ -16,14 +16,15 @@ attributes_same(const void *item, const void *key)
     const struct advertisement *b = key;
     return a->hops_left == b->hops_left && a->cost == b->cost && a->preference == b->preference &&
            a->doubted == b->doubted && a->unreachable == b->unreachable &&
-           a->uncompressed == b->uncompressed && a->ttl_ns == b->ttl_ns &&
-           a->timeout_ms == b->timeout_ms && cache_terms_equal(&a->cache, &b->cache) &&
-           span_equal(a->namespace, b->namespace) && span_equal(a->scope, b->scope) &&
-           span_equal(a->origin, b->origin) && text_list_equal(&a->tags, &b->tags) &&
-           text_list_equal(&a->resources, &b->resources) && text_list_equal(&a->path, &b->path) &&
-           span_equal(a->spec_digest, b->spec_digest) && span_equal(a->spec, b->spec) &&
-           span_equal(a->shared_id, b->shared_id) && span_equal(a->steering, b->steering) &&
-           a->has_classes == b->has_classes && span_equal(a->other_classes, b->other_classes);
+           a->lacks_worker == b->lacks_worker && a->uncompressed == b->uncompressed &&
+           a->ttl_ns == b->ttl_ns && a->timeout_ms == b->timeout_ms &&
+           cache_terms_equal(&a->cache, &b->cache) && span_equal(a->namespace, b->namespace) &&
+           span_equal(a->scope, b->scope) && span_equal(a->origin, b->origin) &&
+           text_list_equal(&a->tags, &b->tags) && text_list_equal(&a->resources, &b->resources) &&
+           text_list_equal(&a->path, &b->path) && span_equal(a->spec_digest, b->spec_digest) &&
+           span_equal(a->spec, b->spec) && span_equal(a->shared_id, b->shared_id) &&
+           span_equal(a->steering, b->steering) && a->has_classes == b->has_classes &&
+           span_equal(a->other_classes, b->other_classes);
 }
 
 static uint64_t
@@ -32,7 +33,7 @@ hash_attributes(const struct kept_table *table, const struct advertisement *of)
     const struct hash_key *secret = &table->hash_key;
     const uint64_t numbers[] = { of->hops_left, of->cost, of->preference,
         (uint64_t)(of->doubted | of->unreachable << 1 | of->uncompressed << 2 |
-                   of->cache.is_allowed << 3),
+                   of->cache.is_allowed << 3 | of->lacks_worker << 4),
         of->ttl_ns, of->timeout_ms, (uint64_t)of->cache.for_ms << 32 | of->cache.stale_ms,
         of->cache.until_seconds };
     uint64_t hash = hash_bytes(secret, span_from(numbers, sizeof(numbers)));

@@ -58,6 +58,7 @@ struct rib;
 #define RIB_EVENTS_MAX 10000u
 
 /* The reason of a service that policy accepts, but that has a rejected twin on each of its nodes (rib_twins.c). */
+#define RIB_TEXT_UNMET "this bridge has not reached its server or node"
 #define RIB_TEXT_WITHHELD                                                                          \
     "withheld: its node could run a denied function of the same name instead; give that one "      \
     "another name or node, or use mpreg-node"
@@ -250,6 +251,13 @@ enum rib_import_change {
     RIB_IMPORT_REJUDGED, /* it stays the same, perhaps by another rule; reported after the change */
 };
 
+/* From the best to the worst. A service has the best state of its providers. */
+enum provider_state {
+    PROVIDER_READY = 0,
+    PROVIDER_LACKS_WORKER, /* it is exported with that mark */
+    PROVIDER_UNMET,        /* only others say that it runs, so it is not exported */
+};
+
 struct rib_config {
     struct mem *mem;
     struct log *log; /* or NULL */
@@ -269,6 +277,8 @@ struct rib_config {
     bool (*is_served)(void *owner, struct span name);
     /* Whether a node runs exactly the entry that a call names. Needed with rib_use_catalog(). */
     bool (*is_exact)(void *owner, struct span node_id);
+    /* How the provider of this entry stands. NULL: each one is ready. */
+    enum provider_state (*provider_state)(void *owner, const struct function_key *key);
     /* Whether a federation of an import's path, other than the neighbour, is blocked. NULL: none is. */
     bool (*passes_block)(const void *owner, const struct text_list *path);
     /* Asked whenever an offer with a chosen import is reconsidered. NULL: always RIB_OFFERED. */
@@ -493,6 +503,8 @@ void rib_offer_again(struct rib *rib, struct rib_offer *offer);
 
 /* A node of the cluster started or ceased to provide a function. What is never exported is passed over. */
 void rib_add_provider(struct rib *rib, const struct function_endpoint *endpoint);
+/* Its rib_config.provider_state may have changed. */
+void rib_review_provider(struct rib *rib, const struct function_endpoint *endpoint);
 void rib_remove_provider(struct rib *rib, const struct function_endpoint *endpoint);
 
 /* The cause of the withdrawals that follow, of providers or routes, until it is zeroed again. */

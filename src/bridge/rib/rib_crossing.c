@@ -38,6 +38,14 @@ rib_import_is_displaced(const struct rib *rib, const struct rib_import *import)
     return !rib_may_offer(rib, import);
 }
 
+/* Lower is better. */
+static uint32_t
+rank_of(const struct rib_export *exported)
+{
+    const struct advertisement *out = kept_attributes(&exported->out);
+    return out->unreachable ? 2 : out->lacks_worker;
+}
+
 /* Either may be NULL. */
 static const struct rib_export *
 prefer(const struct rib_export *best, const struct rib_export *other,
@@ -46,7 +54,7 @@ prefer(const struct rib_export *best, const struct rib_export *other,
     bool fits = other != NULL && span_equal(identity_name(other->out.identity), crossing->name) &&
                 has_version(&other->out, crossing) &&
                 !rib_facts_lack_provider(kept_attributes(&other->out));
-    return fits && (best == NULL || kept_attributes(&best->out)->unreachable) ? other : best;
+    return fits && (best == NULL || rank_of(other) < rank_of(best)) ? other : best;
 }
 
 const struct rib_export *

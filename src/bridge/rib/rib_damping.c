@@ -119,6 +119,7 @@ rib_note_change(struct rib *rib, const struct rib_import *known, const struct ad
     before.ttl_ns = next->ttl_ns;
     before.doubted = next->doubted;
     before.unreachable = next->unreachable;
+    before.lacks_worker = next->lacks_worker;
     /* Classes come and go in each rolling deployment. */
     before.has_classes = next->has_classes;
     before.other_classes = next->other_classes;

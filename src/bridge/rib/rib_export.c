@@ -214,6 +214,18 @@ export_add(struct rib *rib, uint32_t link, const struct rib_slot *slot, uint64_t
     return exported;
 }
 
+static bool
+lacks_worker(const struct rib_export *exported)
+{
+    LIST_EACH (const struct rib_slot, slot, &exported->slots, in_export) {
+        if (slot->service->state == PROVIDER_READY &&
+            !kept_attributes(&slot->service->facts)->lacks_worker) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Announce what the export's slots say now, by the same number. `old` may be freed. */
 static void
 export_rewrite(struct rib *rib, struct rib_export *old)
@@ -225,7 +237,9 @@ export_rewrite(struct rib *rib, struct rib_export *old)
     const bool was_complete = !old->omits_classes;
     note_rules(old);
     arena_init(&scratch, rib->config.mem);
-    if (rib_list_classes(rib, old, &scratch, &out) &&
+    bool is_listed = rib_list_classes(rib, old, &scratch, &out);
+    out.lacks_worker = lacks_worker(old);
+    if (is_listed &&
         !(rib_kept_equal(&old->out, &out) &&
             span_equal(identity_name(old->source), identity_name(first->facts.identity)))) {
         exported = export_create(rib, old->link, old->route_id, &out, first);
@@ -281,7 +295,10 @@ deny(struct rib *rib, const struct rib_service *service, uint32_t link,
     };
     rib_flag_set(&rib->links[link], RIB_DENIED, service, true);
     rib->links[link].counts.denied++;
-    rib_note_event(rib, &event);
+    /* At each start, a bridge hears of most members before it meets them. */
+    if (service->state != PROVIDER_UNMET) {
+        rib_note_event(rib, &event);
+    }
 }
 
 static void
@@ -345,6 +362,10 @@ settle_slot(
     struct rib *rib, struct rib_slot *slot, uint32_t link, const struct policy_verdict *verdict)
 {
     slot->rule_id = verdict->rule_id;
+    if (slot->service->state == PROVIDER_UNMET) {
+        slot->reason = PRUNE_NODE_DEAD;
+        return;
+    }
     if (rib_twins_withhold(rib, link, slot->service)) {
         slot->reason = PRUNE_POLICY_REJECTED;
         return;
@@ -435,7 +456,9 @@ place_service(
     if (is_needless(rib, service, link, verdict)) {
         return;
     }
-    rib_count_export_verdict(rib, link, &facts, verdict);
+    if (service->state != PROVIDER_UNMET) {
+        rib_count_export_verdict(rib, link, &facts, verdict);
+    }
     if (verdict->action != POLICY_ACCEPT) {
         deny(rib, service, link, verdict, shared->reason);
         return;
@@ -787,6 +810,23 @@ rib_service_hold(struct rib *rib, const struct advertisement *facts)
         place_service(rib, service, link, &shared);
     }
     return service;
+}
+
+void
+rib_service_set_state(struct rib *rib, struct rib_service *service, enum provider_state state)
+{
+    const enum provider_state before = service->state;
+    service->state = state;
+    for (uint32_t link = 0;
+         state != before && service->providers > 0 && link < rib->config.link_count; link++) {
+        const struct rib_slot *slot = rib_slot_find(rib, link, service);
+        if (state == PROVIDER_UNMET || before == PROVIDER_UNMET) {
+            remove_service(rib, service, link, PRUNE_WITHDRAWN, SPAN_NONE);
+            place_again(rib, service, link);
+        } else if (slot != NULL && slot->exported != NULL) {
+            export_rewrite(rib, slot->exported);
+        }
+    }
 }
 
 void

@@ -197,6 +197,7 @@ is_same_function(const struct kept *before, const struct kept *after)
     view.ttl_ns = kept_attributes(after)->ttl_ns;
     view.doubted = kept_attributes(after)->doubted;
     view.unreachable = kept_attributes(after)->unreachable;
+    view.lacks_worker = kept_attributes(after)->lacks_worker;
     view.has_classes = kept_attributes(after)->has_classes;
     view.other_classes = kept_attributes(after)->other_classes;
     view.steering = kept_attributes(after)->steering;

@@ -115,12 +115,12 @@ rib_advertisement_equal(const struct advertisement *a, const struct advertisemen
            span_equal(a->namespace, b->namespace) && span_equal(a->scope, b->scope) &&
            span_equal(a->origin, b->origin) && a->hops_left == b->hops_left && a->cost == b->cost &&
            a->preference == b->preference && a->doubted == b->doubted &&
-           a->unreachable == b->unreachable && a->uncompressed == b->uncompressed &&
-           a->ttl_ns == b->ttl_ns && a->timeout_ms == b->timeout_ms &&
-           span_equal(a->spec_digest, b->spec_digest) && (a->spec.size > 0) == (b->spec.size > 0) &&
-           cache_terms_equal(&a->cache, &b->cache) && a->has_classes == b->has_classes &&
-           span_equal(a->shared_id, b->shared_id) && span_equal(a->steering, b->steering) &&
-           span_equal(a->other_classes, b->other_classes);
+           a->unreachable == b->unreachable && a->lacks_worker == b->lacks_worker &&
+           a->uncompressed == b->uncompressed && a->ttl_ns == b->ttl_ns &&
+           a->timeout_ms == b->timeout_ms && span_equal(a->spec_digest, b->spec_digest) &&
+           (a->spec.size > 0) == (b->spec.size > 0) && cache_terms_equal(&a->cache, &b->cache) &&
+           a->has_classes == b->has_classes && span_equal(a->shared_id, b->shared_id) &&
+           span_equal(a->steering, b->steering) && span_equal(a->other_classes, b->other_classes);
 }
 
 bool

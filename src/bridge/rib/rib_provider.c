@@ -36,6 +36,41 @@ rib_reconsider(struct rib *rib, struct span name)
     }
 }
 
+static enum provider_state
+state_of(const struct rib *rib, const struct function_key *key)
+{
+    return rib->config.provider_state == NULL ? PROVIDER_READY
+                                              : rib->config.provider_state(rib->config.owner, key);
+}
+
+/* Take the best state of the service's providers, which the catalog lists. */
+static void
+review_state(struct rib *rib, struct rib_service *service, const struct function_identity *identity)
+{
+    enum provider_state best = rib->catalog == NULL ? PROVIDER_READY : PROVIDER_UNMET;
+    const struct catalog_entry *entry = NULL;
+    while (best != PROVIDER_READY &&
+           (entry = catalog_next_named(rib->catalog, identity->name, entry)) != NULL) {
+        if (version_compare(identity_view(entry->identity).version, identity->version) != 0) {
+            continue;
+        }
+        const struct function_endpoint endpoint = catalog_endpoint(entry);
+        const enum provider_state state = state_of(rib, &endpoint.key);
+        best = state < best && rib_service_of(rib, &endpoint) == service ? state : best;
+    }
+    rib_service_set_state(rib, service, best);
+}
+
+void
+rib_review_provider(struct rib *rib, const struct function_endpoint *endpoint)
+{
+    struct rib_service *service = rib_service_of(rib, endpoint);
+    if (service != NULL && state_of(rib, &endpoint->key) != service->state) {
+        rib->changes++;
+        review_state(rib, service, &endpoint->key.identity);
+    }
+}
+
 void
 rib_add_provider(struct rib *rib, const struct function_endpoint *endpoint)
 {
@@ -44,8 +79,13 @@ rib_add_provider(struct rib *rib, const struct function_endpoint *endpoint)
         return;
     }
     struct advertisement facts = rib_facts_of_provider(rib, endpoint);
-    struct rib_service *service = rib_service_hold(rib, &facts);
+    struct rib_service *service = rib_service_ensure(rib, &facts);
     if (service != NULL) {
+        const enum provider_state state = state_of(rib, &endpoint->key);
+        if (service->providers == 0 || state < service->state) {
+            rib_service_set_state(rib, service, state);
+        }
+        (void)rib_service_hold(rib, &facts);
         service->name->providers++;
         review_twins(rib, service->name);
         rib_reconsider_name(rib, service->name);
@@ -62,6 +102,9 @@ rib_remove_provider(struct rib *rib, const struct function_endpoint *endpoint)
     }
     struct rib_name *name = service->name;
     name->providers--;
+    if (service->providers > 1) {
+        review_state(rib, service, &endpoint->key.identity);
+    }
     rib_service_release(rib, service);
     review_twins(rib, name);
     rib_reconsider_name(rib, name);

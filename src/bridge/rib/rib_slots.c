@@ -201,7 +201,8 @@ rib_view_service(const struct rib *rib, uint32_t link, const struct rib_service 
         view.rule_id = slot->rule_id;
         view.rule_reason = is_denied && slot->reason == PRUNE_POLICY_REJECTED
                                ? SPAN(RIB_TEXT_WITHHELD)
-                               : SPAN_NONE;
+                           : service->state == PROVIDER_UNMET ? SPAN(RIB_TEXT_UNMET)
+                                                              : SPAN_NONE;
     } else if (policy != NULL) {
         struct policy_verdict verdict;
         struct arena scratch;

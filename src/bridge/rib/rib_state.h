@@ -67,6 +67,7 @@ struct rib_service {
     struct rib_offer *offer; /* of `import` */
     struct list in_offer;
     uint32_t providers;
+    enum provider_state state;
     uint32_t number; /* its bit in each rib_bits; used again when it is gone */
     uint32_t twins;  /* other services that a call for this one also matches (rib_twins.c) */
     bool had_twins;  /* when its slots were last reviewed */
@@ -651,6 +652,8 @@ void rib_service_review(struct rib *rib, struct rib_service *service);
 void rib_follow_order(struct rib *rib, const struct rib_offer *offer);
 /* One more, or one less, provides it. NULL: no memory. */
 struct rib_service *rib_service_hold(struct rib *rib, const struct advertisement *facts);
+/* Set its state, and follow that on each link. */
+void rib_service_set_state(struct rib *rib, struct rib_service *service, enum provider_state state);
 void rib_service_release(struct rib *rib, struct rib_service *service);
 void rib_free_exports(struct rib *rib);
 

@@ -132,7 +132,10 @@ service_of_import(const struct rib *rib, const struct rib_import *import)
         return import->offer->state == RIB_OFFER_CONFLICT ? FUNCTION_CONFLICTS
                                                           : FUNCTION_OVER_LIMIT;
     }
-    return kept_attributes(&import->in)->unreachable ? FUNCTION_UNREACHABLE : FUNCTION_SERVES;
+    const struct advertisement *in = kept_attributes(&import->in);
+    return in->unreachable    ? FUNCTION_UNREACHABLE
+           : in->lacks_worker ? FUNCTION_LACKS_WORKER
+                              : FUNCTION_SERVES;
 }
 
 static struct function_availability
@@ -141,7 +144,9 @@ describe_export(const struct bridge *bridge, const struct rib_export *exported)
     const struct advertisement *out = kept_attributes(&exported->out);
     bool is_in_transit = out->path.count > 1;
     bool is_lost = out->unreachable || (!is_in_transit && bridge->health.is_unreachable);
-    return (struct function_availability){ is_lost ? FUNCTION_UNREACHABLE : FUNCTION_SERVES,
+    return (struct function_availability){ is_lost             ? FUNCTION_UNREACHABLE
+                                           : out->lacks_worker ? FUNCTION_LACKS_WORKER
+                                                               : FUNCTION_SERVES,
         bridge_export_lacks_provider(bridge, exported),
         is_lost ? bridge_export_lost_ns(bridge, exported) : 0 };
 }

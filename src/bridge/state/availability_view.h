@@ -39,6 +39,7 @@ enum function_service {
     FUNCTION_CONFLICTS, /* the cluster's catalog has its name under another id */
     FUNCTION_OVER_LIMIT,
     FUNCTION_UNREACHABLE, /* its provider, or a link on the way there, does not answer */
+    FUNCTION_LACKS_WORKER,
     FUNCTION_SERVES,
 };
 

@@ -484,6 +484,13 @@ bool member_is_usable(const struct member *member, const struct catalog_entry *e
 
 /* false: that other node has reported that the worker of this function is down. */
 bool member_has_worker(const struct member *member, struct span node_id, struct span function);
+/*
+ * Whether this process has been connected to the node of the entry. Others list a dead node for
+ * minutes. One of another cluster is called by way of others, and counts as met.
+ */
+bool member_has_met(const struct member *member, const struct function_key *key);
+/* Whether the first round of dials to a server or node that it has not met is still going on. */
+bool member_expects_provider(const struct member *member);
 
 /* MEMBER_ERROR_UNREPORTED with the key `command`, which callers look for. Any other body is returned as it is. */
 struct span member_complete_error(struct member *member, struct span error, struct span command);

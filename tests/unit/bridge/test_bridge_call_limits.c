@@ -7,6 +7,7 @@
 
 #include "bridge/bridge.h"
 #include "bridge/state/bridge_state.h"
+#include "tests/support/absent_members.h"
 #include "tests/support/bridge_congestion.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
@@ -531,6 +532,7 @@ offer_of_absent_node(void)
 {
     struct rig_peer absent = *node;
     absent.url = SPAN("ws://absent:1");
+    rig_note_met(&rig, US, absent.url);
     struct function_endpoint endpoint =
         rig_peer_endpoint(&rig, &absent, (struct rib_facts){ .name = "absent" });
     struct delta delta = { .functions = &endpoint, .function_count = 1 };

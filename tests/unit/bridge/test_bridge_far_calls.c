@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "bridge/bridge.h"
+#include "tests/support/absent_members.h"
 #include "tests/support/bridge_congestion.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
@@ -137,6 +138,7 @@ TEST(node_that_is_not_connected_is_remote_failed_for_the_far_side)
     /* Told by another node: we know of the function, and have no connection to who serves it. */
     struct rig_peer absent = *node;
     absent.url = SPAN("ws://absent:1");
+    rig_note_met(&rig, US, absent.url);
     struct function_endpoint endpoint =
         rig_peer_endpoint(&rig, &absent, (struct rib_facts){ .name = "absent" });
     struct delta delta = { .functions = &endpoint, .function_count = 1 };

@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 
+#include "tests/support/absent_members.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
@@ -21,6 +22,7 @@ static struct rig_peer *
 tell_of(const char *url, const char *function)
 {
     struct rig_peer *peer = rig_peer_absent(&rig, node, url);
+    rig_note_met(&rig, US, peer->url);
     rig_peer_tell_of(&rig, node, peer, (struct rib_facts){ .name = function });
     return peer;
 }

@@ -2,6 +2,7 @@
 /* test_bridge_steering.c - several origins behind a hub, stand-ins for a limit or an id, and the share of local providers. */
 #include "bridge/cache/purges.h"
 #include "bridge/rib/rib_classes.h"
+#include "tests/support/absent_members.h"
 #include "tests/support/class_rules.h"
 
 #define FROM(origin_, keys_) ACCEPT(origin_, "match: {origin: " origin_ "}, set: {" keys_ "}")
@@ -89,6 +90,7 @@ TEST(a_hub_reports_the_classes_that_its_route_cannot_list)
         struct rig_peer *peer = world_join(i % 2 == 0 ? EU : AP, i % 2 == 0 ? 0 : AT_AP);
         struct rig_peer absent = { .bridge = peer->bridge, .url = numbered("ws://host:1", i) };
         rig_peer_tell_of_node(&rig, peer, absent.url);
+        rig_note_met(&rig, peer->bridge, absent.url);
         rig_peer_tell_of(
             &rig, peer, &absent, (struct rib_facts){ .name = "f", .tags = { &tag, 1 } });
         world_serve();

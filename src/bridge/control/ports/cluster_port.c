@@ -120,6 +120,18 @@ cluster_port_is_exact(void *owner, struct span node_id)
     return member_runs_exactly(bridge->member, node_id);
 }
 
+enum provider_state
+cluster_port_provider_state(void *owner, const struct function_key *key)
+{
+    const struct bridge *bridge = owner;
+    if (!member_has_met(bridge->member, key)) {
+        return PROVIDER_UNMET;
+    }
+    return member_has_worker(bridge->member, key->node_id, key->identity.name)
+               ? PROVIDER_READY
+               : PROVIDER_LACKS_WORKER;
+}
+
 bool
 cluster_port_serves(void *owner, struct span name)
 {
@@ -149,6 +161,8 @@ reconsider_functions(void *owner, struct span node_id)
     const struct catalog_node *node = catalog_find_node(member_catalog(bridge->member), node_id);
     const struct catalog_entry *entry = NULL;
     while (node != NULL && (entry = catalog_next_of_node(node, entry)) != NULL) {
+        const struct function_endpoint endpoint = catalog_endpoint(entry);
+        rib_review_provider(bridge->rib, &endpoint);
         rib_reconsider(bridge->rib, identity_name(entry->identity));
     }
 }

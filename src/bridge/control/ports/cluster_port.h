@@ -13,6 +13,8 @@ struct member_events cluster_port_events(struct bridge *bridge);
 void cluster_port_poll_siblings(struct bridge *bridge);
 /* Whether a node of the cluster that serves this name can be called now. `owner` is the bridge. */
 bool cluster_port_serves(void *owner, struct span name);
+/* For rib_config.provider_state. */
+enum provider_state cluster_port_provider_state(void *owner, const struct function_key *key);
 /* For rib_config.is_exact. */
 bool cluster_port_is_exact(void *owner, struct span node_id);
 /* Make the cluster see what the RIB has chosen. */

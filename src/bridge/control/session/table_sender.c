@@ -145,7 +145,10 @@ settles_at(const struct bridge *bridge, const struct session *session)
     struct instant latest = instant_after(bridge->started_at, SETTLE_MAX_NS);
     bool joined = member_ready(bridge->member) &&
                   member_stats(bridge->member).connections_by_state[PEER_UP] > 0;
-    struct instant quiet = instant_after(bridge->learnt_at, SETTLE_QUIET_NS);
+    /* The functions of a slow server are not exported yet, and the end of the sync would prune them. */
+    bool is_dialing = member_expects_provider(bridge->member);
+    struct instant quiet =
+        instant_after(is_dialing ? bridge->now.mono : bridge->learnt_at, SETTLE_QUIET_NS);
     struct instant pending = member_catalog_pending_until(bridge->member);
     const struct policy *policy = link_policy(bridge, session->link);
     bool lacks_transit = !bridge->hold.has_tables && policy_settings(policy)->passes_through;

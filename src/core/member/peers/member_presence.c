@@ -94,6 +94,26 @@ is_provider(const struct member *member, const struct roster_node *node)
 }
 
 bool
+member_has_met(const struct member *member, const struct function_key *key)
+{
+    const struct roster_node *node = roster_find(&member->roster, key->node_id);
+    return (node != NULL && node->status.known) || span_equal(key->node_id, member->config.url) ||
+           !span_equal(key->cluster_id, member->config.cluster_id);
+}
+
+bool
+member_expects_provider(const struct member *member)
+{
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
+        if (!node->status.known && node->listing == ROSTER_LISTED && is_provider(member, node) &&
+            roster_expects(node, member->now->mono)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
 member_next_known(const struct member *member, size_t *cursor, struct member_known *known)
 {
     const struct roster_node *node;

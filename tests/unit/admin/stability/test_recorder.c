@@ -268,6 +268,64 @@ TEST(a_versions_age_counts_from_its_stored_arrival)
     ck_assert_int_eq(arrivals_find(import_over("hub", ""), SPAN("1.0.0")), INT64_MAX);
 }
 
+static const struct text_list worker_of_one = LIST(T("a.f"));
+
+static void
+set_down(struct rig_peer *peer, bool is_down)
+{
+    peer->unavailable = is_down ? worker_of_one : (struct text_list){ .count = 0 };
+    rig_peer_status(&rig, peer);
+}
+
+TEST(a_function_whose_only_worker_is_down_is_down_behind_hubs_and_stays_offered)
+{
+    struct period outage;
+    set_down(nodes[AP], true);
+    live(10);
+    ck_assert(timeline_find_outage(record, import_over("hub", ""), &outage));
+    ck_assert_str_eq(record_reason_name(outage.state.reason), "unreachable");
+    ck_assert_str_eq(record_party_name(outage.state.party), "partner_cluster");
+    ck_assert_ptr_nonnull(
+        catalog_next_named(member_catalog(bridge_member(bridge_at(US))), SPAN("a.f"), NULL));
+    set_down(nodes[AP], false);
+    live(10);
+    const struct timeline_sums sums =
+        timeline_sum(record, import_over("hub", ""), (struct window){ 0, INT64_MAX });
+    ck_assert_int_le(llabs(sums.down_ms - 10000), 1100);
+    ck_assert_uint_eq(count_prunes(), 0);
+}
+
+TEST(a_second_provider_keeps_a_function_up_until_it_goes)
+{
+    struct period outage;
+    struct rig_peer *second = rig_peer_join(&rig, AP, "ws://second:1");
+    rig_peer_offer(&rig, second, one);
+    set_down(nodes[AP], true);
+    live(2);
+    ck_assert(!timeline_find_outage(record, import_over("hub", ""), &outage));
+    rig_peer_retract(&rig, second, one);
+    live(2);
+    ck_assert(timeline_find_outage(record, import_over("hub", ""), &outage));
+}
+
+TEST(a_server_that_only_others_list_provides_nothing_until_it_is_met)
+{
+    struct period outage;
+    rig.dials_wait = true;
+    struct rig_peer *listed = rig_peer_absent(&rig, nodes[AP], "ws://listed:1");
+    rig_peer_tell_of(&rig, nodes[AP], listed, one);
+    withdraw();
+    live(2);
+    ck_assert(timeline_find_outage(record, import_over("hub", ""), &outage));
+    rig_peer_tell_of(&rig, nodes[AP], listed, two);
+    live(2);
+    ck_assert(timeline_find_outage(record, import_over("hub", ""), &outage));
+    ck_assert_uint_eq(count_prunes(), 1);
+    rig_peer_arrive(&rig, listed);
+    live(2);
+    ck_assert(!timeline_find_outage(record, import_over("hub", ""), &outage));
+}
+
 TEST(a_hub_passes_on_that_it_has_missed_the_cause_of_a_loss)
 {
     struct period outage;
