@@ -106,6 +106,8 @@ def list_prune_reasons(outage):
             reasons |= SERVER_REASONS[event.what]
         elif event.who != "server" and (not hides_catalog(event) or outage.until - outage.since > STALE_SECONDS):
             reasons |= LINK_REASONS | ({"node_dead"} if event.what == "cut" and event.who == "bridge" else set())
+    if any(event.who in ("policy", "server") for event in outage.events) and any(event.who not in ("policy", "server") for event in outage.events):
+        reasons |= {"unknown"}  # the withdrawal fell into an outage of a link or bridge
     return reasons
 
 

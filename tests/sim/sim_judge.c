@@ -111,6 +111,23 @@ is_taken(const struct sight *sight, const struct rib_service_view *view)
     return taken;
 }
 
+/* Withheld since it is listed for a node to which this process has had no connection. */
+static bool
+awaits_provider(const struct sim_host *host, const struct rib_service_view *view)
+{
+    struct member *member = bridge_member(host->bridge);
+    const struct catalog_entry *entry = NULL;
+    while (view->exported == NULL && view->reason == PRUNE_NODE_DEAD &&
+           (entry = catalog_next_named(member_catalog(member), view->facts.identity.name, entry)) !=
+               NULL) {
+        const struct function_key key = catalog_key(entry);
+        if (!member_connected(member, key.node_id) && !member_has_met(member, &key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 judge_exports(struct sim_world *world, const struct sim_host *host, uint32_t link)
 {
@@ -121,7 +138,7 @@ judge_exports(struct sim_world *world, const struct sim_host *host, uint32_t lin
         struct sight sight = see(host, link, POLICY_EXPORT, view.facts);
         struct span got =
             view.exported == NULL ? SPAN_NONE : rib_export_out(view.exported).identity.name;
-        if (!is_taken(&sight, &view) && !any_agrees(&sight, got)) {
+        if (!is_taken(&sight, &view) && !awaits_provider(host, &view) && !any_agrees(&sight, got)) {
             complain(world, &sight, got);
         }
     }
