@@ -15,7 +15,8 @@ SCOPES = {
 
 def render(source: str) -> str:
     """One row for each kind that explains, is explained or succeeds, in the order of their precedence."""
-    rows = {kind: (name, rest) for kind, name, rest in re.findall(r'^    \[FINDING_(\w+)\] = \{ "([^"]*)"(.*?) \},$', source, re.M | re.S)}
+    found = re.findall(r'^    \[FINDING_(\w+)\] = \{ "([^"]*)"(.*?) \},$', source, re.MULTILINE | re.DOTALL)
+    rows = {kind: (name, rest) for kind, name, rest in found}
     table = HEAD
     for name, rest in rows.values():
         scope = re.search(r"EXPLAINS\((\w+)\)", rest)

@@ -123,6 +123,16 @@ class TrustOfLinks(PartnersCase):
         for bridge, party in ((hub, "bridge"), (eu, "partner_bridge")):
             await_that(party, lambda bridge=bridge, party=party: [one["party"] for one in report(bridge)["outages"]] == [party])
 
+    def test_each_end_says_whose_certificate_is_revoked(self):
+        self.ca["eu"].revoke("eu-1")
+        self.ca["eu"].make_list()
+        hub, eu = self.hub(self.link("eu", crl_file="eu-ca.crl")), self.partner("eu-1")
+
+        def codes(bridge):
+            return [(one["cause_code"], one["side"]) for one in bridge.get_json("/v1/findings")["findings"] if one["id"] == "link-down"]
+        for bridge, side in ((hub, "partner"), (eu, "ours")):
+            await_that(side, lambda bridge=bridge, side=side: codes(bridge) == [("invalid_certificate", side)])
+
     def test_a_reload_changes_one_of_1024_links(self):
         others = [self.link(f"p{i}", federation=f"p{i}", ca_file=self.world.write(f"p{i}.pem", self.ca["ap"].text())) for i in range(1022)]
         hub = self.hub(self.link("eu"), self.link("ap"), *others)

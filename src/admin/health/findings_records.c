@@ -4,6 +4,14 @@
 #include "admin/store/admin_state_parts.h"
 
 static void
+check_database(struct admin_bridge *admin, const char *error)
+{
+    const char *remedy = "stop the bridge, restore a backup or move state.db* away, and start it";
+    findings_report_error(admin, FINDING_STATE_NOT_STORED, "Changes and records are not stored",
+        error, strstr(error, " is damaged") != NULL ? remedy : NULL);
+}
+
+static void
 check_access_log(struct admin_bridge *admin)
 {
     const struct line_file_status log = access_log_status(&admin->state->access_log);
@@ -42,8 +50,7 @@ findings_check_records(struct admin_bridge *admin, struct now now)
     if (state == NULL) {
         return;
     }
-    findings_report_error(admin, FINDING_STATE_NOT_STORED, "Changes and records are not stored",
-        state->fault.text, NULL);
+    check_database(admin, state->fault.text);
     check_access_log(admin);
     findings_report_error(admin, FINDING_STATE_ON_NETWORK,
         "state_dir is on a network file system, which can damage its database",

@@ -181,7 +181,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT + 1] = {
     [FINDING_RULE] = { "rule", "alerts", FINDING_WARNING, "calls-fail", PARTY_PATH, HARM_NONE,
         REMEDY("mpregctl links --wide and mpregctl events show the link's state and past") },
     [FINDING_STATE_NOT_STORED] = { "state-not-stored", "state", FINDING_BRIDGE_FAILS, "state-is-not-stored", PARTY_BRIDGE, HARM_NONE,
-        REMEDY(CHECK_DISK ". If the file is damaged: stop the bridge, restore a backup or move state.db* away, and start it"),
+        REMEDY(CHECK_DISK),
         ALERT("disk", "error", 0) },
     [FINDING_ACCESS_LOG_FAILING] = { "access-log-failing", "state", FINDING_BRIDGE_FAILS, "alerts-or-log-lines-are-lost", PARTY_BRIDGE, HARM_NONE,
         REMEDY(CHECK_DISK),
