@@ -270,7 +270,7 @@ greet(struct end *end, uint64_t keepalive_ns)
     const struct link_hello hello = {
         .version_min = LINK_VERSION,
         .version_max = LINK_VERSION,
-        .features = sharing.group_size > 0 ? FEATURES : 0,
+        .features = FEATURES,
         .federation = span_from_text(names[0]),
         .bridge = span_from_text(names[1]),
         .session = ends.now_ns,
