@@ -43,6 +43,7 @@ struct state {
     size_t statistics_size;
     struct instant slow_at; /* of the write under way; INSTANT_NEVER: there is none */
     struct reason fault;
+    bool is_damaged; /* as of `fault` */
     uint64_t size;
     bool closing;
 };
@@ -116,6 +117,7 @@ write_batch(struct state *state, const struct state_batch *batch, bool durable)
     state->size = (uint64_t)size;
     if (!done) {
         state->fault = state->db.fault;
+        state->is_damaged = state->db.is_damaged;
     } else if ((durable || state->change == NULL) && !is_still_full) {
         state->fault.text[0] = '\0';
     }
@@ -222,6 +224,7 @@ state_status(struct state *state)
         .has_change = state->change != NULL,
         .change_failed = state->change != NULL && (is_slow || state->change_due.ns != 0),
         .fault = state->fault,
+        .is_damaged = state->is_damaged && state->fault.text[0] != '\0' && !is_slow,
         .size = state->size,
     };
     state_sync_unlock(&state->sync);

@@ -31,6 +31,7 @@ struct state_status {
     bool has_change;     /* the last change is not durable yet */
     bool change_failed;  /* and waiting for it is pointless */
     struct reason fault; /* empty: the disk works */
+    bool is_damaged;     /* the fault is that of a damaged database */
     uint64_t size;       /* bytes in use */
 };
 struct state_status state_status(struct state *state);
