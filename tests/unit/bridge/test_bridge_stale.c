@@ -312,6 +312,26 @@ TEST(end_of_sync_waits_for_the_cluster_when_the_far_side_keeps_something)
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_END_OF_SYNC, &frame), 1);
 }
 
+TEST(end_of_sync_waits_for_the_dial_to_a_listed_node)
+{
+    const struct rig_link links[] = { { "eu", NULL, rig_policy(&rig, all, 1, all, 1) } };
+    rig.dials_wait = true;
+    rig_add_bridge(&rig, "us", links, COUNT_OF(links));
+    rig_start(&rig);
+    uint32_t far = rig_far_connect(&rig, US, "eu", "eu-1");
+    rig_far_greet(&rig, far, "eu", "eu-1", (struct link_hello){ .stale = 1 });
+    node = rig_peer_join(&rig, US, "ws://us-node:1");
+    struct rig_peer *slow = rig_peer_absent(&rig, node, "ws://slow:1");
+    rig_peer_tell_of(&rig, node, slow, (struct rib_facts){ .name = "ours" });
+    rig_pass(&rig, 3 * SEC_NS);
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame), 0);
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_END_OF_SYNC, &frame), 0);
+    rig_peer_arrive(&rig, slow);
+    rig_pass(&rig, SEC_NS);
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame), 1);
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_END_OF_SYNC, &frame), 1);
+}
+
 TEST(end_of_sync_does_not_wait_for_ever)
 {
     const struct rig_link links[] = { { "eu", NULL, rig_policy(&rig, all, 1, all, 1) } };
