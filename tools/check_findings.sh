@@ -6,9 +6,9 @@ set -eu
 tools=$(cd "$(dirname "$0")" && pwd)
 cd "${1:-$tools/..}"
 
-# findings_json.c reads the texts of 0.8.0's siblings. The other two lines only choose words: a name, and a remedy.
+# findings_json.c reads the texts of 0.8.0's siblings. The other line only changes what is shown.
 if grep -nE '\b(strstr|strcasestr|memmem|admin_contains|conn_cause_of_text)\(' src/admin/health/*.c src/admin/alerts/*.c |
-    grep -vE '^src/admin/health/findings_json\.c:|strstr\(finding->cause, words\)|strstr\(error, " is damaged"\)' |
+    grep -vE '^src/admin/health/findings_json\.c:|strstr\(finding->cause, words\)' |
     sed 's/$/   (searches a text; decide by a code)/' | grep .; then
     exit 1
 fi

@@ -4,11 +4,13 @@
 #include "admin/store/admin_state_parts.h"
 
 static void
-check_database(struct admin_bridge *admin, const char *error)
+check_database(struct admin_bridge *admin)
 {
+    const struct admin_state *state = admin->state;
+    bool is_damaged = state->disk != NULL && state_status(state->disk).is_damaged;
     const char *remedy = "stop the bridge, restore a backup or move state.db* away, and start it";
     findings_report_error(admin, FINDING_STATE_NOT_STORED, "Changes and records are not stored",
-        error, strstr(error, " is damaged") != NULL ? remedy : NULL);
+        state->fault.text, is_damaged ? remedy : NULL);
 }
 
 static void
@@ -50,7 +52,7 @@ findings_check_records(struct admin_bridge *admin, struct now now)
     if (state == NULL) {
         return;
     }
-    check_database(admin, state->fault.text);
+    check_database(admin);
     check_access_log(admin);
     findings_report_error(admin, FINDING_STATE_ON_NETWORK,
         "state_dir is on a network file system, which can damage its database",
