@@ -1,16 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
-"""service.py billing|shipping URL - a service of a customer. It handles each order once, in the database billing.db or shipping.db."""
+"""service.py billing|shipping URL - a service of a customer. It handles each order once, in the database billing.db or shipping.db.
+
+With `replay` in the place of the URL, it tries the events of outbox_failed again, and exits with 1 if some still fail.
+"""
 import asyncio
 import json
+import os
 import sys
 from typing import Any
 
 import outbox
 from mpreg import MPREGClient
 
+ATTEMPTS = int(os.environ.get("ATTEMPTS", "10"))  # they take four minutes
+
 name, url = sys.argv[1:]
 db = outbox.open_database(f"{name}.db")
 db.execute("CREATE TABLE IF NOT EXISTS handled(key TEXT, item TEXT)")
+db.execute("CREATE INDEX IF NOT EXISTS handled_keys ON handled(key)")
 
 
 def handle(order: dict[str, str]) -> None:
@@ -28,23 +35,30 @@ async def rebuild(reader: outbox.Reader) -> None:
     lost_cursor = reader.cursor()
     async with make_client() as client:
         state = await asyncio.wait_for(client.call("orders.list"), outbox.CALL_SECONDS)
-    with outbox.transaction(db), outbox.refuse_commits(db):
-        if reader.cursor() != lost_cursor:
-            return  # another process of this service has rebuilt meanwhile
-        known = {key for key, in db.execute("SELECT key FROM handled UNION SELECT json_extract(event, '$.key') FROM outbox_failed")}
-        if all(reader.process(state["last_event"], json.dumps(order)) for order in state["orders"] if order["key"] not in known):
-            reader.seek(state["last_event"])
+    query = "SELECT 1 FROM handled WHERE key = :key UNION SELECT 1 FROM outbox_failed WHERE json_extract(event, '$.key') = :key"
+    for order in state["orders"]:
+        with outbox.defer_stop(), outbox.transaction(db), outbox.refuse_commits(db):
+            is_missing = db.execute(query, order).fetchone() is None
+            if is_missing and not reader.process(state["last_event"], json.dumps(order)):
+                return
+        await asyncio.sleep(reader.yield_seconds())
+    with outbox.transaction(db):
+        if reader.cursor() == lost_cursor:  # or else another process of this service has rebuilt meanwhile
+            reader.seek(state["last_event"], state.get("last_mark", ""))
 
 
 async def main() -> None:
-    reader = outbox.Reader(db, "orders.events", handle, attempts=3)
+    reader = outbox.Reader(db, "orders.events", handle, attempts=ATTEMPTS)
+    if url == "replay":
+        count = reader.replay()
+        sys.exit(f"{count} events still fail; see the table outbox_failed" if count else 0)
     while True:
         try:
             await reader.run(make_client, "orders.changed.*")
         except outbox.CursorLost as lost:
             error, = await asyncio.gather(rebuild(reader), return_exceptions=True)
             print(f"{lost}; after rebuilding it is {reader.cursor()}", error or "", file=sys.stderr)
-            await asyncio.sleep(outbox.RETRY_SECONDS)
+            await asyncio.sleep(reader.pause or outbox.RETRY_SECONDS)
 
 
 asyncio.run(main())

@@ -51,11 +51,12 @@ async def place(key: str, quoted: dict[str, Any], *, mpreg_caller: str) -> dict[
 
 
 async def list_orders(*, mpreg_caller: str) -> dict[str, Any]:
-    """The caller's orders, and the number of the last event that they include."""
+    """The caller's orders, and the number and mark of the last event that they include."""
     customer = find_customer(mpreg_caller)
     with outbox.transaction(db, "DEFERRED"):
         rows = db.execute("SELECT key, item FROM orders WHERE customer = ? ORDER BY rowid", [customer])
-        return {"orders": [{"key": key, "item": item} for key, item in rows], "last_event": outbox.last_number(db, customer)}
+        last = outbox.last_number(db, customer)
+        return {"orders": [{"key": key, "item": item} for key, item in rows], "last_event": last, "last_mark": outbox.mark(db, customer, last)}
 
 
 async def events(after: int, size: int = outbox.BATCH_MIN, *, mpreg_caller: str) -> outbox.Batch:

@@ -2,6 +2,7 @@
 """tour.py ACME_URL COG_URL - act as both customers, and check what they see. `run` starts it in the folder of the databases."""
 import asyncio
 import contextlib
+import os
 import pathlib
 import sqlite3
 import subprocess
@@ -55,7 +56,8 @@ async def show_calls(acme: Any, cog: Any) -> None:
 def running(service: str) -> Iterator[None]:
     """Ends the service by KILL."""
     with open(f"{service}.log", "ab") as log, subprocess.Popen(
-            [sys.executable, pathlib.Path(__file__).with_name("service.py"), service, cog_url], stderr=log) as process:
+            [sys.executable, pathlib.Path(__file__).with_name("service.py"), service, cog_url], stderr=log,
+            env={**os.environ, "ATTEMPTS": "3"}) as process:
         try:
             yield
         finally:

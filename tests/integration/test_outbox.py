@@ -4,11 +4,13 @@ import asyncio
 import importlib
 import os
 import random
+import signal
 import sqlite3
 import subprocess
 import sys
 import types
 import unittest
+from unittest import mock
 
 import dialects
 from servers import reference_script
@@ -67,7 +69,7 @@ class OutboxTest(unittest.TestCase):
         with self.assertRaises(ValueError):
             outbox.add(self.supplier, "acme", "outside a transaction")
         self.add(2)
-        self.assertEqual(self.fetch()[1], {"first": 1, "last": 1, "lines": "2"})
+        self.assertEqual(self.fetch()[1], {"first": 1, "last": 1, "lines": "2", "marks": " " + outbox.mark(self.supplier, "acme", 1)})
 
     def test_an_event_that_always_fails_holds_up_the_others_until_it_is_set_aside(self):
         self.add(1, 2, 3)
@@ -122,10 +124,62 @@ class OutboxTest(unittest.TestCase):
             self.assertRaises(outbox.CursorLost, self.reader.apply, *self.fetch())
         self.assertEqual(self.handled(), [2, 3])
 
+    def test_a_reader_stops_if_a_restored_supplier_has_used_the_number_of_its_cursor_again(self):
+        for later_count, trims in (3, False), (2, False), (2, True):
+            self.setUp()
+            self.add("monday")
+            self.supplier.backup(backup := outbox.open_database(":memory:"))
+            self.add("tuesday", "tuesday")
+            self.reader.apply(*self.fetch())
+            self.supplier = backup
+            self.add(*["tuesday"] * later_count)
+            if trims:
+                outbox.trim(self.supplier, "acme", -1)
+            self.assertRaisesRegex(outbox.CursorLost, "restore", self.reader.apply, *self.fetch())
+            self.assertEqual((self.reader.cursor(), len(self.handled())), (3, 3))
+
+    def test_a_reader_goes_on_if_a_restore_has_kept_its_events_or_the_supplier_sends_no_marks(self):
+        self.add(1)
+        self.reader.apply(*self.fetch())
+        self.supplier.backup(backup := outbox.open_database(":memory:"))
+        self.add("lost")
+        self.supplier = backup
+        self.add(2)
+        self.reader.apply(*self.fetch())
+        self.add(3)
+        after, batch = self.fetch()
+        del batch["marks"]
+        self.assertEqual((self.reader.apply(after, batch), self.handled()), (True, [1, 2, 3]))
+
+    def test_a_slow_batch_is_committed_in_parts(self):
+        self.add(*range(1, 7))
+        statements = []
+        self.service.set_trace_callback(statements.append)
+        with mock.patch.multiple(outbox, COMMIT_SECONDS=0, YIELD_SECONDS=0):
+            self.assertTrue(asyncio.run(self.reader.catch_up(self)))
+        self.assertEqual((statements.count("COMMIT"), self.handled()), (6, [1, 2, 3, 4, 5, 6]))
+
+    def test_a_stop_takes_effect_after_the_commit_of_the_handled_events(self):
+        seen = []
+        self.addCleanup(signal.signal, signal.SIGTERM, signal.signal(signal.SIGTERM, lambda *_: seen.append(self.service.in_transaction)))
+        self.add(1, 2, 3)
+        self.error_of = lambda event: event == 2 and signal.raise_signal(signal.SIGTERM)
+        self.reader.apply(*self.fetch())
+        self.assertEqual((seen, self.reader.cursor(), self.handled()), ([False], 2, [1, 2]))
+
+    def test_the_pause_grows_until_an_event_succeeds_and_a_replay_handles_those_that_were_set_aside(self):
+        self.add(1, 2, 3)
+        self.error_of, self.reader.attempts = {1: OSError, 2: OSError}.get, 5
+        self.assertEqual([(self.reader.apply(*self.fetch()), self.reader.pause)[1] for _ in range(9)], [1, 2, 4, 8, 16, 32, 60, 60, 0])
+        self.error_of = {1: OSError}.get
+        self.assertEqual((self.reader.replay(), self.handled()), (1, [3, 2]))
+        self.error_of = {}.get
+        self.assertEqual(([self.reader.replay() for _ in range(2)], self.handled()), ([0, 0], [3, 2, 1]))
+
     async def call(self, _, after, __):
         """Stands in for the client, with two events in a batch."""
         self.calls.append((after, self.reader.cursor()))
-        return outbox.read(self.supplier, "acme", after, 4)
+        return outbox.read(self.supplier, "acme", after, 44)
 
     def test_the_next_batch_is_requested_before_this_one_is_processed(self):
         self.add(*range(1, 7))
@@ -142,7 +196,7 @@ class OutboxTest(unittest.TestCase):
     def test_catching_up_continues_where_another_process_has_stopped(self):
         async def call(*arguments):
             if not self.calls:
-                self.reader.apply(*self.fetch(6))
+                self.reader.apply(*self.fetch(66))
             return await self.call(*arguments)
 
         self.add(*range(1, 7))

@@ -69,6 +69,17 @@ class OutboxTest(unittest.TestCase):
                 self.assertEqual(reader.db.execute("SELECT number, event FROM outbox_failed").fetchall(), [(3, '{"item": null}')])
                 self.assertEqual((reader.cursor(), outbox.read(supplier, "acme", 0)["first"]), (6, 2))
 
+    def test_a_migrated_reader_notices_a_restore(self):
+        outbox = load_module(ROOT)
+        with tempfile.TemporaryDirectory() as copy, tempfile.TemporaryDirectory() as backup:
+            for folder in copy, backup:
+                shutil.copytree(self.folder, folder, dirs_exist_ok=True)
+            with opened(outbox, copy) as (supplier, reader), opened(outbox, backup) as (restored, _):
+                add(outbox, supplier, "sixth")
+                fetch(outbox, supplier, reader)
+                add(outbox, restored, "another sixth", "seventh")
+                self.assertRaises(outbox.CursorLost, fetch, outbox, restored, reader)
+
 
 def list_tests():
     """The arguments of stored.run_test()."""
