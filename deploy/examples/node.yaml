@@ -16,7 +16,7 @@ node:
 # A function is a program in any language that reads calls and writes answers, a line of JSON each.
 functions:
   - {name: example.hello, exec: [sed, -u, 's/,.*/,"result":"hello"}/']}
-#  - {name: math.add, version: 1.0.0, exec: [python3, functions.py], tags: [public]}
+#  - {name: math.add, version: 1.0.0, exec: [python3, functions.py], concurrency: 1, tags: [public]}
 
 # Beside MPREG servers, a stopping node serves on for this long, since they cache its routes for 30 s.
 leave_time: 35s

@@ -2273,15 +2273,18 @@ components:
     WorkerProcess:
       description: A process of a worker.
       type: object
-      required: [name, state, pid, open_calls, restarts, hangs, last_error]
+      required: [name, state, pid, open_calls, restarts, hangs, last_error, waiting_calls, blocks_calls, kept]
       properties:
         name: {type: string, description: the worker's name}
         state: {type: string, enum: [starting, up, silent, down, draining], description: what it does now}
         pid: {type: [integer, "null"], description: its process id}
         open_calls: {type: integer, description: calls that wait for its answer}
-        restarts: {type: integer, description: since the worker was deployed}
+        restarts: {type: integer, description: "after failures, since the worker was deployed"}
         hangs: {type: integer, description: how often it was ended because it hung}
-        last_error: {type: [string, "null"], description: why it last ended}
+        last_error: {type: [string, "null"], description: why it last failed}
+        waiting_calls: {type: integer, description: calls that wait for any process of its worker}
+        blocks_calls: {type: boolean, description: "whether a call of its worker has waited for one process while another was idle, which `concurrency` prevents"}
+        kept: {type: boolean, description: whether the last reload has left its worker running}
 
     NodeStatus:
       description: The status of a node.

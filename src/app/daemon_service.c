@@ -15,7 +15,8 @@
 #include "config/options.h"
 #include "host/loop/log_sink.h"
 
-#define WAIT_MAX_NS (600 * SEC_NS)
+/* A node's new workers may take hang_time to start, which is at most a day. */
+#define WAIT_MAX_NS (87000 * SEC_NS)
 #define POLL_MS     20
 
 bool

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "base/text_index.h"
+
 static_assert(WORKERS_MAX <= NODE_WORKERS_MAX, "the engine tracks each worker");
 
 #define NO_WORKER UINT32_MAX
@@ -25,7 +27,7 @@ node_deployment_start(struct node_deployment *deployment, const struct config_no
             return false;
         }
         CHECK(deployment->current.pools[i] == i);
-        workers_use(deployment->workers, i, config->workers[i].name);
+        workers_use(deployment->workers, i, &config->workers[i]);
     }
     return true;
 }
@@ -55,40 +57,63 @@ find_worker(const struct config_node *config, const struct worker_program *progr
     return NO_WORKER;
 }
 
-/* Whether `config` has the function's name, but its worker `former` does not run this version. */
+/* A function of the configuration in use. */
+struct former_function {
+    struct text_entry by_name;
+    const char *version;
+    uint32_t worker;
+};
+
+/* Whether a former function has this name, but the worker `former` does not run this version. */
 static bool
-is_changed(const struct config_node *config, uint32_t former,
-    const struct config_function *function, size_t *cursor)
+is_changed(
+    const struct text_index *formers, uint32_t former, const struct config_function *function)
 {
     bool has_name = false;
-    for (size_t i = 0; i < config->function_count; i++) {
-        /* Functions mostly keep their order, so the search continues from the last match. */
-        size_t at = (*cursor + i) % config->function_count;
-        if (strcmp(config->functions[at].name, function->name) != 0) {
-            continue;
-        }
-        has_name = true;
-        if (config->function_workers[at] == former &&
-            strcmp(config->functions[at].version, function->version) == 0) {
-            *cursor = at;
+    TEXT_INDEX_EACH (
+        struct former_function, other, formers, by_name, span_from_text(function->name)) {
+        if (other->worker == former && strcmp(other->version, function->version) == 0) {
             return false;
         }
+        has_name = true;
     }
     return has_name;
 }
 
+/* Fill deployment->has_changed_function. false: no memory. */
 static bool
-has_changed_function(const struct node_deployment *deployment, uint32_t worker, uint32_t former)
+find_changed_functions(struct node_deployment *deployment)
 {
+    const struct config_node *current = deployment->current.config;
     const struct config_node *next = deployment->next.config;
-    size_t cursor = 0;
-    for (size_t i = 0; i < next->function_count; i++) {
-        if (next->function_workers[i] == worker &&
-            is_changed(deployment->current.config, former, &next->functions[i], &cursor)) {
-            return true;
-        }
+    struct mem *mem = deployment->workers->host.mem;
+    const size_t size = (current->function_count + 1) * sizeof(struct former_function);
+    struct former_function *functions = mem_take(mem, size);
+    if (functions == NULL) {
+        return false;
     }
-    return false;
+    struct text_index by_name;
+    uint32_t formers[CONFIG_NODE_WORKERS_MAX];
+    bool is_whole = true;
+    text_index_init(&by_name, mem, (struct hash_key){ 0 });
+    for (size_t i = 0; is_whole && i < current->function_count; i++) {
+        functions[i].version = current->functions[i].version;
+        functions[i].worker = current->function_workers[i];
+        is_whole = text_index_add(
+            &by_name, &functions[i].by_name, span_from_text(current->functions[i].name));
+    }
+    for (uint32_t i = 0; i < next->worker_count; i++) {
+        formers[i] = find_worker(current, &next->workers[i]);
+        deployment->has_changed_function[i] = false;
+    }
+    for (size_t i = 0; i < next->function_count; i++) {
+        const uint32_t worker = next->function_workers[i];
+        deployment->has_changed_function[worker] |=
+            is_changed(&by_name, formers[worker], &next->functions[i]);
+    }
+    text_index_destroy(&by_name);
+    mem_give(mem, functions, size);
+    return is_whole;
 }
 
 /* Whether the worker `former`, which has the same command, stays. If not, the reload lists why. */
@@ -104,7 +129,7 @@ keep_or_list(const struct node_deployment *deployment, uint32_t worker, uint32_t
         change = "replaced: its file has changed";
     } else if (before->process_count != after->process_count) {
         change = "replaced: another number of processes";
-    } else if (has_changed_function(deployment, worker, former)) {
+    } else if (deployment->has_changed_function[worker]) {
         change = "replaced: a function has changed";
     } else if (request->replaces_workers) {
         change = "replaced on request";
@@ -153,10 +178,7 @@ find_predecessor(const struct node_deployment *deployment, uint32_t worker)
 static bool
 is_successor(const struct node_deployment *deployment, uint32_t worker)
 {
-    uint32_t former =
-        find_worker(deployment->current.config, &deployment->next.config->workers[worker]);
-    return has_changed_function(deployment, worker, former) ||
-           find_predecessor(deployment, worker) != NULL;
+    return deployment->has_changed_function[worker] || find_predecessor(deployment, worker) != NULL;
 }
 
 /* Why a new worker has failed, or NULL. Sets *is_starting if that is still open. */
@@ -173,12 +195,15 @@ find_error(const struct node_deployment *deployment, uint32_t worker, bool *is_s
         if (status.last_error[0] != '\0') {
             return status.last_error;
         }
-        missing = status.state == WORKER_UP ? missing : "it read no input within hang_time";
+        missing = status.state == WORKER_UP
+                      ? missing
+                      : "it was not seen to wait for input in time; if it works, let it print "
+                        "{\"register\":[]} when it is ready";
     }
     if (missing == NULL && !pool->has_registered) {
         const struct worker_pool *predecessor = find_predecessor(deployment, worker);
         bool should = predecessor != NULL && predecessor->has_registered;
-        missing = should ? "it registered no function within hang_time" : NULL;
+        missing = should ? "it registered no function in time" : NULL;
     }
     if (missing != NULL && uv_hrtime() < deployment->trial_until_ns) {
         *is_starting = true;
@@ -228,6 +253,10 @@ node_deployment_prepare(struct node_deployment *deployment, const struct config_
         return;
     }
     deployment->next.config = next;
+    if (!find_changed_functions(deployment)) {
+        reloader_prepared(deployment->reloader, "there is no memory to compare the functions");
+        return;
+    }
     for (uint32_t i = 0; i < next->worker_count; i++) {
         uint32_t former = find_worker(deployment->current.config, &next->workers[i]);
         if (former != NO_WORKER && keep_or_list(deployment, i, former, request)) {
@@ -313,8 +342,10 @@ node_deployment_apply(struct node_deployment *deployment, struct node *node, str
     }
     /* Adopt before retiring, so that a function that both workers register stays on offer. */
     for (uint32_t i = 0; i < next->config->worker_count; i++) {
+        workers->pools[next->pools[i]]->is_kept =
+            workers->pools[next->pools[i]]->phase == POOL_IN_USE;
         node_adopt_worker(node, next->pools[i], buf_span(&workers->pools[next->pools[i]]->said));
-        workers_use(workers, next->pools[i], next->config->workers[i].name);
+        workers_use(workers, next->pools[i], &next->config->workers[i]);
     }
     for (uint32_t i = 0; i < WORKERS_MAX; i++) {
         if (!replaced[i]) {

@@ -24,8 +24,9 @@ struct node_deployment {
     struct reloader *reloader;
     struct node_generation current;
     struct node_generation next;
-    uint64_t trial_until_ns;      /* by uv_hrtime() */
-    bool is_forced;               /* a failed trial refuses nothing */
+    uint64_t trial_until_ns;                            /* by uv_hrtime() */
+    bool has_changed_function[CONFIG_NODE_WORKERS_MAX]; /* by worker of `next` */
+    bool is_forced;                                     /* a failed trial refuses nothing */
     struct instant overlap_until; /* of old versions with their successors; or INSTANT_NEVER */
 };
 

@@ -107,6 +107,8 @@ static const struct yaml_key function_keys[] = {
     YAML_TEXT(struct config_function, directory, "directory"),
     YAML_NUMBER(struct config_function, processes, "processes", .fallback = "1", .min = 1,
         .max = WORKER_PROCESSES_MAX),
+    YAML_NUMBER(struct config_function, concurrency, "concurrency", .min = 1,
+        .max = WORKER_CONCURRENCY_MAX),
     YAML_TEXTS(struct config_function, resources, resource_count, "resources", .names_item = true,
         .or_one = true, .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label),
     YAML_TEXTS(struct config_function, tags, tag_count, "tags", .or_one = true,
@@ -124,6 +126,8 @@ static const struct yaml_key worker_keys[] = {
     YAML_TEXT(struct config_worker, directory, "directory", .names_item = true),
     YAML_NUMBER(struct config_worker, processes, "processes", .fallback = "1", .min = 1,
         .max = WORKER_PROCESSES_MAX),
+    YAML_NUMBER(
+        struct config_worker, concurrency, "concurrency", .min = 1, .max = WORKER_CONCURRENCY_MAX),
 };
 static const struct yaml_shape worker_shape =
     YAML_SHAPE(struct config_worker, worker_keys, "this worker", .on_reload = YAML_LIVE);
@@ -144,7 +148,7 @@ static const struct yaml_key file_keys[] = {
     YAML_DURATION(struct config_node, live.leave_time_ns, "leave_time", .fallback = "35s",
         .max = 600 * SEC_NS),
     YAML_DURATION(
-        struct config_node, hang_time_ns, "hang_time", .fallback = "1m", .max = 86400 * SEC_NS),
+        struct config_node, hang_time_ns, "hang_time", .fallback = "0s", .max = 86400 * SEC_NS),
     YAML_BOOLEAN(struct config_node, watch_files, "watch_files"),
 };
 static const struct yaml_stray file_strays[] = {
@@ -499,12 +503,16 @@ name_worker(struct worker_program *workers, uint32_t index)
     }
 }
 
-/* Of the entries that share a worker, the one with the most processes decides. */
+/* Of the entries that share a worker, the most processes and the lowest concurrency apply. */
 static void
 grow_pool(struct worker_program *worker, const struct config_worker *program)
 {
     if (program->processes > worker->process_count) {
         worker->process_count = program->processes;
+    }
+    if (program->concurrency > 0 &&
+        (worker->concurrency == 0 || program->concurrency < worker->concurrency)) {
+        worker->concurrency = program->concurrency;
     }
 }
 
@@ -537,6 +545,7 @@ find_worker(struct config_node *config, const struct config_worker *program,
     config->workers[config->worker_count] = (struct worker_program){ .arguments = arguments,
         .directory = program->directory,
         .process_count = program->processes,
+        .concurrency = program->concurrency,
         .stamp = program_stamp(arguments, program->directory) };
     name_worker(config->workers, config->worker_count);
     config->worker_places[config->worker_count++] = program->yaml;
@@ -561,7 +570,7 @@ find_workers(struct config_node *config, struct yaml_errors *errors)
     for (size_t i = 0; i < count; i++) {
         const struct config_function *function = &config->functions[i];
         const struct config_worker program = { function->yaml, function->exec, function->exec_count,
-            function->directory, function->processes };
+            function->directory, function->processes, function->concurrency };
         if (!find_worker(config, &program, errors, &config->function_workers[i])) {
             return;
         }

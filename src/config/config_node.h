@@ -72,6 +72,7 @@ struct config_function {
     size_t exec_count;
     const char *directory; /* where its worker runs: the file's folder, unless it says otherwise */
     uint32_t processes;
+    uint32_t concurrency; /* 0: no limit */
     const char *const *resources;
     size_t resource_count;
     const char *const *tags;
@@ -88,6 +89,7 @@ struct config_worker {
     size_t exec_count;
     const char *directory; /* as of a function */
     uint32_t processes;
+    uint32_t concurrency; /* 0: no limit */
 };
 
 struct config_node {

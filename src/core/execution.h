@@ -13,6 +13,7 @@ struct execution {
     struct span federation; /* of the caller; empty: the call did not come through a bridge */
     struct span tracestate; /* or empty */
     struct wall deadline;
+    bool is_idempotent;
 };
 
 /* An ACTION_EXECUTE whose result is no longer wanted. Its EVENT_RESULT may still come. */

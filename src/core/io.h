@@ -72,8 +72,8 @@ enum event_kind {
     EVENT_DRAINED,   /* conn, port: little is queued again */
     EVENT_RESULT, /* ticket of ACTION_EXECUTE, success; bytes: result JSON, or error_type and reason */
     EVENT_WORKER_SAID, /* worker, bytes: a JSON object that answers no call (docs/node/exec-workers.md) */
-    EVENT_WORKER_ENDED, /* worker: its program ended; it is started again */
-    EVENT_STOP,         /* say goodbye, finish calls, then ACTION_FINISHED */
+    EVENT_WORKER_ENDED, /* worker, retry_after_ns: its program ended; it is started again. success: it was recycled */
+    EVENT_STOP, /* say goodbye, finish calls, then ACTION_FINISHED */
 };
 
 /* What tells one certificate from another, as hexadecimal texts. */
@@ -123,7 +123,7 @@ struct event {
         lacks_token; /* EVENT_ACCEPTED on PORT_CLUSTER: the cluster has a token, and this connection has not shown it */
     bool for_good;      /* EVENT_STOP: no restart follows */
     bool can_hand_over; /* EVENT_STOP */
-    bool success;       /* EVENT_RESULT */
+    bool success;       /* EVENT_RESULT, EVENT_WORKER_ENDED */
     bool stalled;       /* EVENT_REFUSED on PORT_LINK: TCP connected, but the handshake hung */
     bool has_yielded; /* likewise: it has left an address to a session without an open connection */
     bool is_of_other_session; /* likewise: the dial has reached the bridge of another session */

@@ -233,10 +233,7 @@ node_free(struct node *node)
 void
 node_adopt_worker(struct node *node, uint32_t worker, struct span lines)
 {
-    for (size_t end = span_find(lines, '\n'); end < lines.size; end = span_find(lines, '\n')) {
-        worker_said(node, worker, span_part(lines, 0, end));
-        lines = span_after(lines, end + 1);
-    }
+    worker_said(node, worker, lines);
     node->reconfigured = true;
 }
 
@@ -278,6 +275,9 @@ take_result(struct node *node, const struct event *event)
         return;
     }
     work_executed(node, work, event->success);
+    if (event->success && node->is_worker_recycling[work->worker]) {
+        worker_said_end_recycling(node, work->worker);
+    }
     if (event->success && node->worker_down_until[work->worker].ns != 0) {
         services_worker_up(node, work->worker);
         worker_said_drop_former_specs(node);
@@ -396,6 +396,10 @@ handle(struct node *node, const struct event *event)
         member_flush(node->member);
         break;
     case EVENT_WORKER_ENDED:
+        if (event->success) {
+            worker_said_recycle(node, event->worker);
+            break;
+        }
         worker_said_end(node, event->worker, false);
         services_worker_down(node, event->worker, event->retry_after_ns);
         member_flush(node->member);

@@ -9,6 +9,7 @@
 #include "base/heap.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "base/text_index.h"
 #include "base/tickets.h"
 #include "node/commands/commands.h"
 #include "node/node.h"
@@ -51,6 +52,7 @@ struct work {
 struct service {
     const struct command_entry *command;  /* a built-in command, or NULL */
     const struct node_function *function; /* a function of a worker, or NULL */
+    struct text_entry by_name;            /* while another configuration comes */
     bool awaits_id;                       /* it is not offered, since another name has its id */
     bool stays;                           /* while another configuration comes */
 };
@@ -77,8 +79,12 @@ struct node {
     bool may_have_free_id;      /* the catalog has lost an entry since they were last tried */
     struct list told_functions; /* that workers registered */
     uint32_t told_function_count;
+    struct text_index told_by_name;
+    struct text_index told_by_id;
     struct map told_specs; /* that workers described, by worker and name */
     struct list told_spec_list;
+    bool has_new_specs;
+    bool is_worker_recycling[NODE_WORKERS_MAX];
     struct instant worker_down_until[NODE_WORKERS_MAX]; /* .ns 0: it is up */
     struct instant worker_up_at;                        /* the earliest of them */
 

@@ -13,14 +13,12 @@ is_one_function(const struct node_function *a, const struct node_function *b)
            text_list_equal(&a->resources, &b->resources);
 }
 
-/* It mostly stands where it stood. NULL: it is new. */
+/* NULL: it is new. */
 static struct service *
-find_service(const struct node *node, const struct node_function *function, uint32_t expected)
+find_service(const struct text_index *by_name, const struct node_function *function)
 {
-    for (uint32_t i = 0; i < node->service_count; i++) {
-        struct service *service = node->services[(expected + i) % node->service_count];
-        if (service->function != NULL && !service->stays &&
-            is_one_function(service->function, function)) {
+    TEXT_INDEX_EACH (struct service, service, by_name, by_name, function->identity.name) {
+        if (!service->stays && is_one_function(service->function, function)) {
             return service;
         }
     }
@@ -33,17 +31,24 @@ choose_services(struct node *node, const struct node_config *config, uint32_t co
 {
     struct service **services = mem_take(&node->mem, count * sizeof(*services));
     uint32_t command_total = count - config->function_count;
+    struct text_index by_name;
+    text_index_init(&by_name, &node->mem, node->hash_key);
     bool whole = services != NULL;
+    for (uint32_t i = command_total; whole && i < node->service_count; i++) {
+        struct service *service = node->services[i];
+        whole = text_index_add(&by_name, &service->by_name, service->function->identity.name);
+    }
     for (uint32_t i = 0; whole && i < count; i++) {
         struct service *known = i < command_total
                                     ? node->services[i]
-                                    : find_service(node, &config->functions[i - command_total], i);
+                                    : find_service(&by_name, &config->functions[i - command_total]);
         services[i] = known != NULL ? known : mem_take(&node->mem, sizeof(*known));
         whole = services[i] != NULL;
         if (known != NULL) {
             known->stays = true;
         }
     }
+    text_index_destroy(&by_name);
     if (whole) {
         return services;
     }
@@ -76,19 +81,11 @@ withdraw_others(struct node *node, const bool *replaced)
     }
 }
 
-/* What the cluster hears of it besides its key. */
-static bool
-says_the_same(const struct node *node, const struct node_function *a, const struct node_function *b)
-{
-    return text_list_equal(&a->tags, &b->tags) && span_equal(a->scope, b->scope) &&
-           function_spec_equal(services_spec_of(node, a), services_spec_of(node, b));
-}
-
 static void
 take_function(struct node *node, struct service *service, const struct node_function *function)
 {
     bool is_new = service->function == NULL;
-    bool same = !is_new && says_the_same(node, service->function, function);
+    bool same = !is_new && services_say_the_same(node, service->function, function);
     service->function = function;
     if (node->life != NODE_SERVING || same) {
         return;

@@ -57,7 +57,15 @@ services_spec_of(const struct node *node, const struct node_function *function)
     }
     const struct spec_key key = { function->worker, function->identity.name };
     const struct told_spec *told = map_find(&node->told_specs, hash_spec(node, &key), &key);
-    return told == NULL ? NULL : told->spec;
+    return told == NULL || told_spec_has_ended(node, told) ? NULL : told->spec;
+}
+
+bool
+services_say_the_same(
+    const struct node *node, const struct node_function *a, const struct node_function *b)
+{
+    return text_list_equal(&a->tags, &b->tags) && span_equal(a->scope, b->scope) &&
+           function_spec_equal(services_spec_of(node, a), services_spec_of(node, b));
 }
 
 bool

@@ -36,6 +36,10 @@ void services_follow_dialect(void *owner);
 const struct function_spec *services_spec_of(
     const struct node *node, const struct node_function *function);
 
+/* Whether the cluster hears the same of two functions, besides their keys. */
+bool services_say_the_same(
+    const struct node *node, const struct node_function *a, const struct node_function *b);
+
 /* Whether the function takes these arguments. If not, *fault is what its caller gets as a TypeError; lives as long as the step. */
 MUST_CHECK bool services_accept(struct node *node, const struct node_function *function,
     const struct function_arguments *arguments, struct span *fault);

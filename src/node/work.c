@@ -93,6 +93,7 @@ work_execute(struct node *node, struct work *work, const struct node_function *f
         .federation = call->federation,
         .tracestate = call->tracestate,
         .deadline = wall_after(node->now.wall, instant_between(node->now.mono, call->deadline)),
+        .is_idempotent = text_list_has(&function->tags, SPAN(FUNCTION_TAG_IDEMPOTENT)),
     };
     work->pass = admission_enter(
         member_admission(node->member), queue_of(node, function), call->deadline, node->now.mono);

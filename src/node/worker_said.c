@@ -36,6 +36,7 @@ keep_spec(struct node *node, const struct spec_key *key, const struct function_s
     struct packer packer = pack_into(told + 1, key->name.size);
     list_init(&told->link);
     told->worker = key->worker;
+    told->is_new = true;
     told->name = pack_text(&packer, key->name);
     told->spec = function_spec_copy(&node->mem, spec, &told->spec_size);
     if (told->spec == NULL) {
@@ -45,6 +46,7 @@ keep_spec(struct node *node, const struct spec_key *key, const struct function_s
     uint64_t hash = hash_spec(node, key);
     struct told_spec *before = map_replace(&node->told_specs, hash, key, told);
     if (before != NULL) {
+        told->is_new = before->is_new || !function_spec_equal(before->spec, told->spec);
         free_spec(node, before);
     } else if (node->told_specs.count >= SERVICES_TOLD_MAX ||
                !map_insert(&node->told_specs, hash, told)) {
@@ -52,25 +54,37 @@ keep_spec(struct node *node, const struct spec_key *key, const struct function_s
         return "the node keeps no more specs of workers";
     }
     list_push(&node->told_spec_list, &told->link);
+    node->has_new_specs |= told->is_new;
     return NULL;
 }
 
-static bool
-takes_spec(const struct node_function *function, const struct spec_key *key)
+/* The spec that its worker has described, unless the function has one of its own; or NULL. */
+static struct told_spec *
+find_spec(const struct node *node, const struct node_function *function)
 {
-    return function->spec == NULL && function->worker == key->worker &&
-           span_equal(function->identity.name, key->name);
+    if (function == NULL || function->spec != NULL) {
+        return NULL;
+    }
+    const struct spec_key key = { function->worker, function->identity.name };
+    return map_find(&node->told_specs, hash_spec(node, &key), &key);
 }
 
-/* Functions of the configuration that this is said of. */
+/* Offer the configured functions with their new specs, in one pass for all. */
 static void
-show_spec(struct node *node, const struct spec_key *key)
+show_new_specs(struct node *node)
 {
+    if (!node->has_new_specs) {
+        return;
+    }
+    node->has_new_specs = false;
     for (uint32_t i = 0; i < node->service_count; i++) {
-        struct service *service = node->services[i];
-        if (service->function != NULL && takes_spec(service->function, key)) {
-            services_offer_again(node, service);
+        const struct told_spec *told = find_spec(node, node->services[i]->function);
+        if (told != NULL && told->is_new) {
+            services_offer_again(node, node->services[i]);
         }
+    }
+    LIST_EACH (struct told_spec, told, &node->told_spec_list, link) {
+        told->is_new = false;
     }
 }
 
@@ -79,6 +93,8 @@ show_spec(struct node *node, const struct spec_key *key)
 static void
 free_function(struct node *node, struct told_function *told)
 {
+    text_index_remove(&node->told_by_name, &told->by_name);
+    text_index_remove(&node->told_by_id, &told->by_id);
     list_remove(&told->link);
     node->told_function_count--;
     mem_give(&node->mem, told->spec, told->spec_size);
@@ -118,7 +134,10 @@ copy_function(struct node *node, const struct node_function *from)
     told->spec =
         from->spec == NULL ? NULL : function_spec_copy(&node->mem, from->spec, &told->spec_size);
     told->function.spec = told->spec;
-    if (from->spec != NULL && told->spec == NULL) {
+    const struct function_identity *own = &told->function.identity;
+    const bool has_name = text_index_add(&node->told_by_name, &told->by_name, own->name);
+    const bool has_id = text_index_add(&node->told_by_id, &told->by_id, own->function_id);
+    if (!has_name || !has_id || (from->spec != NULL && told->spec == NULL)) {
         free_function(node, told);
         return NULL;
     }
@@ -136,7 +155,8 @@ is_same(const struct node_function *a, const struct node_function *b)
 static struct told_function *
 find_function(const struct node *node, const struct node_function *function)
 {
-    LIST_EACH (struct told_function, told, &node->told_functions, link) {
+    TEXT_INDEX_EACH (
+        struct told_function, told, &node->told_by_name, by_name, function->identity.name) {
         if ((told->function.worker == function->worker || told->is_released) &&
             is_same(&told->function, function)) {
             return told;
@@ -156,21 +176,41 @@ withdraw_function(struct node *node, struct told_function *told)
 static void
 withdraw_conflicts(struct node *node, const struct function_identity *identity)
 {
-    LIST_EACH (struct told_function, told, &node->told_functions, link) {
-        const struct function_identity *other = &told->function.identity;
-        if (told->is_released && span_equal(other->name, identity->name) !=
-                                     span_equal(other->function_id, identity->function_id)) {
+    TEXT_INDEX_EACH (struct told_function, told, &node->told_by_name, by_name, identity->name) {
+        if (told->is_released && !span_equal(told->by_id.key, identity->function_id)) {
             withdraw_function(node, told);
         }
     }
+    TEXT_INDEX_EACH (struct told_function, told, &node->told_by_id, by_id, identity->function_id) {
+        if (told->is_released && !span_equal(told->by_name.key, identity->name)) {
+            withdraw_function(node, told);
+        }
+    }
+}
+
+/* Whether the cluster need not hear of this registration. */
+static bool
+is_repeated(const struct node *node, const struct told_function *before,
+    const struct node_function *function)
+{
+    /* A described spec may have changed since the function was offered. */
+    return before != NULL && find_spec(node, function) == NULL &&
+           find_spec(node, &before->function) == NULL &&
+           span_equal(before->function.identity.version_text, function->identity.version_text) &&
+           services_say_the_same(node, &before->function, function);
 }
 
 /* NULL: it is offered, or offered with what is new of it. */
 static const char *
 register_function(struct node *node, const struct node_function *function)
 {
-    withdraw_conflicts(node, &function->identity);
     struct told_function *before = find_function(node, function);
+    if (is_repeated(node, before, function)) {
+        before->function.worker = function->worker;
+        before->is_released = false;
+        return NULL;
+    }
+    withdraw_conflicts(node, &function->identity);
     if (before == NULL && node->told_function_count >= SERVICES_TOLD_MAX) {
         return "workers have registered as many functions as a node takes";
     }
@@ -194,7 +234,8 @@ void
 worker_said_make_room(struct node *node, const struct node_function *function)
 {
     withdraw_conflicts(node, &function->identity);
-    LIST_EACH (struct told_function, told, &node->told_functions, link) {
+    TEXT_INDEX_EACH (
+        struct told_function, told, &node->told_by_name, by_name, function->identity.name) {
         if (is_same(&told->function, function)) {
             withdraw_function(node, told);
         }
@@ -272,9 +313,7 @@ hear_described(const struct hearing *hearing, uint32_t item)
     if (fault != NULL) {
         LOG_ERROR(hearing->node->log, "function.spec_ignored", LOG_SPAN("function", key.name),
             LOG_TEXT("reason", fault), LOG_U64("worker", hearing->worker));
-        return;
     }
-    show_spec(hearing->node, &key);
 }
 
 /* The token of the object's first key that is none of `fields`, or 0. */
@@ -366,9 +405,9 @@ hear_withdrawn(const struct hearing *hearing, uint32_t item)
         refuse(hearing, name, "cannot be withdrawn: its name or version is none", "withdraw");
         return;
     }
-    LIST_EACH (struct told_function, told, &node->told_functions, link) {
+    TEXT_INDEX_EACH (struct told_function, told, &node->told_by_name, by_name, name) {
         const struct function_identity *identity = &told->function.identity;
-        if (told->function.worker == hearing->worker && span_equal(identity->name, name) &&
+        if (told->function.worker == hearing->worker &&
             (version_text.size == 0 || version_compare(identity->version, version) == 0)) {
             withdraw_function(node, told);
         }
@@ -387,8 +426,8 @@ hear_each(const struct hearing *hearing, uint32_t array,
     }
 }
 
-void
-worker_said(struct node *node, uint32_t worker, struct span line)
+static void
+hear_line(struct node *node, uint32_t worker, struct span line)
 {
     /* A tape of its own: offering a function scans its spec. */
     struct json_tape tape;
@@ -404,9 +443,6 @@ worker_said(struct node *node, uint32_t worker, struct span line)
         { FIELD_ARRAY("register", &registered, SERVICES_TOLD_MAX) },
         { FIELD_ARRAY("withdraw", &withdrawn, SERVICES_TOLD_MAX) },
     };
-    if (node->life != NODE_SERVING) {
-        return;
-    }
     json_tape_init(&tape, &node->mem);
     if (json_scan(line, NULL, 0, &tape, &doc, NULL) != JSON_OK ||
         message_read(&reader, 0, "line", fields, COUNT_OF(fields)) != MESSAGE_OK) {
@@ -419,7 +455,41 @@ worker_said(struct node *node, uint32_t worker, struct span line)
     json_tape_destroy(&tape);
 }
 
+void
+worker_said(struct node *node, uint32_t worker, struct span lines)
+{
+    while (lines.size > 0 && node->life == NODE_SERVING) {
+        hear_line(node, worker, span_take_until(&lines, '\n'));
+    }
+    show_new_specs(node);
+}
+
 /* ---- Its end ---- */
+
+void
+worker_said_recycle(struct node *node, uint32_t worker)
+{
+    node->is_worker_recycling[worker] = true;
+    LIST_EACH (struct told_function, told, &node->told_functions, link) {
+        told->is_released |= told->function.worker == worker;
+    }
+    LIST_EACH (struct told_spec, told, &node->told_spec_list, link) {
+        told->is_former |= told->worker == worker;
+    }
+}
+
+void
+worker_said_end_recycling(struct node *node, uint32_t worker)
+{
+    node->is_worker_recycling[worker] = false;
+    LIST_EACH (struct told_function, told, &node->told_functions, link) {
+        if (told->function.worker == worker && told->is_released && node->life == NODE_SERVING) {
+            withdraw_function(node, told);
+            node->reconfigured = true;
+        }
+    }
+    worker_said_drop_former_specs(node);
+}
 
 bool
 worker_said_keep(struct node *node, const struct node_function *function)
@@ -488,6 +558,7 @@ node_supersede_worker(struct node *node, uint32_t worker)
 void
 worker_said_end(struct node *node, uint32_t worker, bool for_ever)
 {
+    node->is_worker_recycling[worker] = false;
     LIST_EACH (struct told_function, told, &node->told_functions, link) {
         if (told->function.worker == worker) {
             withdraw_function(node, told);
@@ -503,30 +574,47 @@ worker_said_end(struct node *node, uint32_t worker, bool for_ever)
     }
 }
 
+static void
+hide_ended_spec(struct node *node, struct service *service)
+{
+    const struct told_spec *told = find_spec(node, service->function);
+    if (told != NULL && told_spec_has_ended(node, told)) {
+        services_offer_again(node, service);
+    }
+}
+
 void
 worker_said_drop_former_specs(struct node *node)
 {
+    bool has_any = false;
+    LIST_EACH (struct told_spec, told, &node->told_spec_list, link) {
+        has_any |= told_spec_has_ended(node, told);
+    }
+    if (!has_any) {
+        return;
+    }
+    for (uint32_t i = 0; i < node->service_count; i++) {
+        hide_ended_spec(node, node->services[i]);
+    }
+    LIST_EACH (struct told_function, registered, &node->told_functions, link) {
+        hide_ended_spec(node, &registered->service);
+    }
     LIST_EACH (struct told_spec, told, &node->told_spec_list, link) {
         const struct spec_key key = { told->worker, told->name };
-        if (!told->is_former || node->worker_down_until[told->worker].ns != 0) {
-            continue;
+        if (told_spec_has_ended(node, told)) {
+            map_remove(&node->told_specs, hash_spec(node, &key), &key);
+            free_spec(node, told);
         }
-        map_remove(&node->told_specs, hash_spec(node, &key), &key);
-        show_spec(node, &key);
-        LIST_EACH (struct told_function, registered, &node->told_functions, link) {
-            if (takes_spec(&registered->function, &key)) {
-                services_offer_again(node, &registered->service);
-            }
-        }
-        free_spec(node, told);
-        node->reconfigured = true; /* the next step tells the cluster */
     }
+    node->reconfigured = true; /* the next step tells the cluster */
 }
 
 void
 worker_said_init(struct node *node)
 {
     list_init(&node->told_functions);
+    text_index_init(&node->told_by_name, &node->mem, node->hash_key);
+    text_index_init(&node->told_by_id, &node->mem, node->hash_key);
     list_init(&node->told_spec_list);
     map_init(&node->told_specs, &node->mem, spec_is);
 }
@@ -540,5 +628,7 @@ worker_said_free(struct node *node)
     LIST_EACH (struct told_spec, spec, &node->told_spec_list, link) {
         free_spec(node, spec);
     }
+    text_index_destroy(&node->told_by_name);
+    text_index_destroy(&node->told_by_id);
     map_destroy(&node->told_specs);
 }

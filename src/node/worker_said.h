@@ -22,6 +22,7 @@ struct told_spec {
     struct function_spec *spec;
     size_t spec_size;
     bool is_former; /* the process that described it has ended */
+    bool is_new;    /* the configured functions of that name are not offered with it yet */
 };
 
 struct spec_key {
@@ -35,19 +36,35 @@ hash_spec(const struct node *node, const struct spec_key *key)
     return hash_fold(&node->hash_key, key->worker, key->name);
 }
 
+/* Whether its worker is up again, and has not described it anew. */
+static inline bool
+told_spec_has_ended(const struct node *node, const struct told_spec *told)
+{
+    return told->is_former && node->worker_down_until[told->worker].ns == 0 &&
+           !node->is_worker_recycling[told->worker];
+}
+
 /* A function that a worker has registered. */
 struct told_function {
     struct list link; /* in node->told_functions */
+    struct text_entry by_name;
+    struct text_entry by_id;
     struct service service;
     struct node_function function; /* its texts are behind this struct, but for the spec's */
     struct function_spec *spec;    /* or NULL */
     size_t spec_size;
     size_t size;      /* of this block */
-    bool is_released; /* its worker is replaced, so another may take it over */
+    bool is_released; /* its process is replaced, so another may take it over */
 };
 
-/* One line, a JSON object. */
-void worker_said(struct node *node, uint32_t worker, struct span line);
+/* Lines, each a JSON object. */
+void worker_said(struct node *node, uint32_t worker, struct span lines);
+
+/* Its only process was recycled. What that has told stays, so that no call fails while the next one starts. */
+void worker_said_recycle(struct node *node, uint32_t worker);
+
+/* The next process has answered a call: what it has not told again ends. */
+void worker_said_end_recycling(struct node *node, uint32_t worker);
 
 /* Its process ended, or it gets no call any more: what it registered is withdrawn. `for_ever`: so is what it described. */
 void worker_said_end(struct node *node, uint32_t worker, bool for_ever);

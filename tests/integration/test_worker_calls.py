@@ -95,6 +95,12 @@ class WorkerCallsTest(unittest.TestCase):
                 node.call("f", error=error)
         self.assertEqual(node.call("f", result=5, error=False), 5)
 
+    def test_a_long_error_is_cut_and_stays_an_error(self):
+        self.provider(code=ANSWERS_AS_TOLD.replace('**call["kwargs"]', '"error": {"type": "E", "message": call["args"][0] * 3_000_000}'))
+        for character in "x\x01\u20ac":
+            answer = self.entry.call("f", character)
+            self.assertEqual((answer["error_type"], answer["error"]), ("E", character * (65536 // len(character.encode())) + " [cut]"))
+
     def test_misspelt_key_of_a_registration_warns(self):
         line = json.dumps({"register": [{"name": "good", "tags": ["internal"]}, {"name": "typo", "tag": ["internal"]}]})
         node = self.provider(code=f"print({line!r}, flush=True)\n{WORKER}")

@@ -197,6 +197,19 @@ class ChangedCodeTest(PoolCase):
         self.ctl(0, "reload")
         self.assertTrue(os.path.samefile(f"/proc/{self.node.call('f', 'pid')}/cwd", current))
 
+    def test_a_link_in_the_path_of_an_interpreter_is_followed_and_the_workers_that_stay_are_listed(self):
+        for release in "ab":
+            os.mkdir(self.world.path(release))
+            os.symlink(sys.executable, self.world.path(f"{release}/python"))
+        os.symlink("a", current := self.world.path("current"))
+        self.write_code("old", name="stays.py")
+        self.start({"exec": ["current/python", "f.py"]}, workers=[{"exec": [sys.executable, "stays.py"]}])
+        old = self.node.call("f", "pid")
+        os.remove(current)
+        os.symlink("b", current)
+        self.assertIn("not replaced: stays.py;", self.ctl(0, "reload"))
+        self.assertNotEqual(self.node.call("f", "pid"), old)
+
     def test_a_reload_without_changes_says_so_and_names_a_worker_that_is_down(self):
         self.start(workers=[{"exec": ["false"]}])
         self.node.await_fact("worker.ended")
@@ -215,7 +228,7 @@ class TrialTest(PoolCase):
         self.start(hang_time="1s")
         old = self.node.call("f", "pid")
         self.write_code("new", "import select; select.select([os.pipe()[0]], [], [])")
-        self.assertIn("read no input", self.ctl(1, "reload"))
+        self.assertIn('{"register":[]}', self.ctl(1, "reload"))
         self.assertEqual(self.node.call("f", "pid"), old)
 
     def test_a_worker_that_opens_its_input_first_must_also_register(self):
@@ -237,6 +250,20 @@ class TrialTest(PoolCase):
         self.write_code("new", "os.set_blocking(0, False); time.sleep(1.5); sys.exit(3)")
         self.assertIn("the old workers stay", self.ctl(1, "reload"))
         self.assertEqual((self.node.call("f", "pid"), self.node.facts("function.not_offered")), (old, []))
+
+    def test_a_registration_counts_as_the_start_of_a_worker_whose_waiting_cannot_be_seen(self):
+        self.start()
+        self.write_code("new", "print('{\"register\":[]}', flush=True); wait('boot')")
+        self.ctl(0, "reload")
+        self.world.open_gate("boot")
+        self.assertEqual(self.node.call("f", "code"), "new")
+
+    def test_a_worker_that_waits_in_epoll_pwait2_starts(self):
+        self.start()
+        self.write_code("new", "import ctypes, select; e = select.epoll(); e.register(0, select.EPOLLIN)\n"
+                               "ctypes.CDLL(None).syscall(441, e.fileno(), ctypes.create_string_buffer(16), 1, None, None, 0)")
+        self.ctl(0, "reload")
+        self.assertEqual(self.node.call("f", "code"), "new")
 
     def test_force_replaces_a_worker_that_cannot_run_twice(self):
         lock = "import fcntl; fcntl.flock(lock := open('lock', 'w'), fcntl.LOCK_EX | fcntl.LOCK_NB)"
@@ -393,11 +420,12 @@ class HangTest(PoolCase):
         await_that("it is ended", lambda: self.time_out("skip") or self.node.facts("worker.hung"))
 
     def test_a_silent_process_is_shown_and_avoided_until_its_late_answer(self):
-        self.start({"processes": 2}, hang_time="0s")
+        self.start({"processes": 2})
         self.await_states("up", "up")
         self.time_out("wait gate")
         self.await_states("silent", "up")
-        self.assertIn("answers nothing", self.ctl(1, "doctor"))
+        self.assertIn("hang_time", self.ctl(1, "doctor"))
+        self.assertIn("hang_time", self.node.get_json("/health")["findings"][0]["message"])
         self.assertEqual(len({self.node.call("f", "pid") for _ in range(4)}), 1)
         self.world.open_gate("gate")
         self.await_states("up", "up")

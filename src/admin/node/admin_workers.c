@@ -44,13 +44,14 @@ admin_workers_list(const struct workers *workers)
     for (uint32_t cursor = 0; (pool = next_pool(workers, &cursor)) != NULL;) {
         for (uint32_t i = 0; i < pool->process_count; i++) {
             const struct worker_status status = status_of(pool, i);
-            (void)json_array_append_new(
-                list, json_pack("{s:o,s:s,s:o,s:o,s:o,s:o,s:o}", "name", admin_string(pool->name),
-                          "state", state_names[status.state], "pid",
-                          status.pid == 0 ? json_null() : admin_u64(status.pid), "open_calls",
-                          admin_u64(status.open_calls), "restarts", admin_u64(status.restarts),
-                          "hangs", admin_u64(status.hangs), "last_error",
-                          admin_string_or_null(status.last_error)));
+            (void)json_array_append_new(list,
+                json_pack("{s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:b,s:b}", "name",
+                    admin_string(pool->name), "state", state_names[status.state], "pid",
+                    status.pid == 0 ? json_null() : admin_u64(status.pid), "open_calls",
+                    admin_u64(status.open_calls), "restarts", admin_u64(status.restarts), "hangs",
+                    admin_u64(status.hangs), "last_error", admin_string_or_null(status.last_error),
+                    "waiting_calls", admin_u64(pool->waiting_by_ticket.count), "blocks_calls",
+                    pool->has_blocked_calls, "kept", pool->is_kept && pool->phase == POOL_IN_USE));
         }
     }
     return list;
@@ -80,6 +81,7 @@ sum_by_name(const struct workers *workers, struct totals list[WORKERS_MAX])
         if (at == count) {
             list[count++] = (struct totals){ .name = pool->name };
         }
+        list[at].open_calls += pool->waiting_by_ticket.count;
         for (uint32_t i = 0; i < pool->process_count; i++) {
             const struct worker_status status = status_of(pool, i);
             list[at].states[status.state]++;
@@ -139,6 +141,9 @@ admin_workers_fill_findings(
         }
         reason_set(&text, "worker %s: %" PRIu64 " of %" PRIu64 " processes are down or silent",
             list[i].name, failing, list[i].in_use);
+        if (list[i].states[WORKER_SILENT] > 0 && workers->host.hang_time_ns == 0) {
+            reason_add(&text, "; without hang_time, a silent one is not replaced");
+        }
         const struct span message = arena_copy(arena, span_from_text(text.text));
         if (message.data == NULL) {
             return false;

@@ -259,7 +259,8 @@ answer_error(struct bridge *bridge, const struct caller *caller, const struct ca
         call_error_encode(&bridge->out, error, call->function,
             member_caller_dialect(bridge->member, caller->back));
         struct span body = bridge_composed(bridge);
-        member_answer(bridge->member, caller->back, false, body.size == 0 ? SPAN("{}") : body);
+        member_answer(bridge->member, caller->back, false,
+            body.size == 0 ? SPAN(FABRIC_ERROR_UNKNOWN) : body);
         note_trace(
             bridge, caller, call_result_index(error->code), hops_of_error(bridge, caller, error));
         break;
@@ -350,7 +351,9 @@ reply_to_all(struct bridge *bridge, struct call *call, const struct link_reply *
     struct identity *exported_as = call_caller(call)->exported_as;
     struct link_reply reply = {
         .status = result->status,
-        .body = result->body.size > 0 ? result->body : SPAN("{}"),
+        .body = result->body.size > 0             ? result->body
+                : result->status == LINK_REPLY_OK ? SPAN("null")
+                                                  : SPAN(FABRIC_ERROR_UNKNOWN),
         .hops = result->hops,
         .uncompressed = call->uncompressed || result->uncompressed,
     };
@@ -360,7 +363,7 @@ reply_to_all(struct bridge *bridge, struct call *call, const struct link_reply *
         const struct function_identity from = identity_view(call->out.served_as);
         const struct function_identity to = identity_view(exported_as);
         struct span body = function_rename_json(reply.body, SPAN_NONE, &from, &to, &bridge->arena);
-        reply.body = body.size > 0 ? body : SPAN("{}");
+        reply.body = body.size > 0 ? body : SPAN(FABRIC_ERROR_UNKNOWN);
     }
     call->result_size = (uint32_t)reply.body.size;
     bool passed = false;

@@ -166,6 +166,9 @@ struct span fabric_error_type(struct span error, struct json_tape *tape);
 #define FABRIC_CODE_OVERLOADED 2005
 #define FABRIC_TYPE_OVERLOADED "OverloadedError"
 
+/* Stands in for an error object that is missing or cannot be written. Callers get errors as values, so it must read as one. */
+#define FABRIC_ERROR_UNKNOWN "{\"error\":\"fabric_rpc_failed\"}"
+
 /* Whether a node or a bridge says that it has too many calls. */
 bool fabric_error_is_overload(struct span error, struct json_tape *tape);
 

@@ -77,7 +77,7 @@ check_process(struct doctor *doctor, const json_t *process)
             "a process of %s is down: %s", name, error[0] == '\0' ? "it is ending" : error);
     } else if (ctl_is(process, "state", "silent")) {
         doctor_find(doctor, DOCTOR_FAULT,
-            "find out what it waits for; the node replaces it after hang_time",
+            "unless it runs a long job, kill it; with hang_time, the node does that",
             "process %lld of %s answers nothing, and its calls time out",
             (long long)ctl_integer(process, "pid"), name);
     } else if (error[0] != '\0') {
@@ -118,8 +118,15 @@ check_running(struct doctor *doctor)
     if (ctl_at(doctor->status, "workers") == NULL) {
         doctor_find(doctor, DOCTOR_SKIPPED, NULL, "a node before 0.8.0 does not list its workers");
     }
+    const char *last_name = "";
     CTL_EACH (process, ctl_at(doctor->status, "workers")) {
         check_process(doctor, process);
+        if (ctl_flag(process, "blocks_calls") && !ctl_is(process, "name", last_name)) {
+            last_name = ctl_text(process, "name");
+            doctor_find(doctor, DOCTOR_WARNING,
+                "if it runs one call at a time, write concurrency: 1",
+                "calls of %s have waited for a busy process while another was idle", last_name);
+        }
     }
 }
 

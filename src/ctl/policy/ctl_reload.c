@@ -209,23 +209,33 @@ check_has_workers(const struct ctl *ctl)
     return has_workers;
 }
 
-/* Explain a node's reload that found no change, which may be taken for a good deployment. */
+/* Name the workers that stayed, since a reload that changes nothing, or only other workers, may be taken for a whole deployment. */
 static void
-warn_of_kept_workers(const struct ctl *ctl)
+warn_of_kept_workers(const struct ctl *ctl, bool has_changes)
 {
     struct ctl quiet = *ctl;
+    struct reason kept = { "" };
+    const char *last_name = "";
+    bool has_new = false;
     quiet.quiet = true;
     json_t *status = ctl_get(&quiet, "/v1/status", NULL);
     const json_t *workers = ctl_at(status, "workers");
     CTL_EACH (worker, workers) {
-        if (ctl_is(worker, "state", "down")) {
+        if (!has_changes && ctl_is(worker, "state", "down")) {
             ctl_warn(ctl, "a process of %s is down: %s", ctl_text(worker, "name"),
                 ctl_text(worker, "last_error"));
         }
+        has_new |= !ctl_flag(worker, "kept") && !ctl_is(worker, "state", "draining");
+        if (ctl_flag(worker, "kept") && !ctl_is(worker, "name", last_name)) {
+            last_name = ctl_text(worker, "name");
+            reason_add(&kept, "%s%s", kept.text[0] == '\0' ? "" : ", ", last_name);
+        }
     }
-    if (json_array_size(workers) > 0) {
-        ctl_warn(
-            ctl, "no worker was replaced; for code that a worker imports or starts, use --workers");
+    static const char advice[] = "for code that a worker imports or starts, use --workers";
+    if (!has_changes && json_array_size(workers) > 0) {
+        ctl_warn(ctl, "no worker was replaced; %s", advice);
+    } else if (has_new && kept.text[0] != '\0') {
+        ctl_warn(ctl, "not replaced: %s; %s", kept.text, advice);
     }
     json_decref(status);
 }
@@ -264,8 +274,8 @@ reload(const struct ctl *ctl, const struct ctl_policy_change *change)
         json_decref(status);
     }
     if (!ctl->json && !workers && ctl_is(answer, "program", "mpreg-node") &&
-        ctl_is(answer, "outcome", "applied") && json_array_size(ctl_at(answer, "changes")) == 0) {
-        warn_of_kept_workers(ctl);
+        ctl_is(answer, "outcome", "applied")) {
+        warn_of_kept_workers(ctl, json_array_size(ctl_at(answer, "changes")) > 0);
     }
     json_decref(differences);
     json_decref(answer);

@@ -27,6 +27,11 @@
 #define SYS_epoll_wait SYS_epoll_pwait
 #endif
 
+/* It has this number on all architectures, and the headers of glibc before 2.33 lack it. */
+#ifndef SYS_epoll_pwait2
+#define SYS_epoll_pwait2 441
+#endif
+
 struct search {
     struct reason pipe; /* as /proc names it; stat() could block on another file */
     long pids[PROCESSES_MAX];
@@ -79,7 +84,7 @@ polls_stdin(long pid, long number, long first, long second)
         unsigned long set = 0;
         return first > 0 && read_at(pid, "mem", second, &set, sizeof(set)) && (set & 1) != 0;
     }
-    if (number == SYS_epoll_wait || number == SYS_epoll_pwait) {
+    if (number == SYS_epoll_wait || number == SYS_epoll_pwait || number == SYS_epoll_pwait2) {
         char entries[4096] = "";
         struct reason name;
         reason_set(&name, "fdinfo/%ld", first);

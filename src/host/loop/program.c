@@ -3,6 +3,7 @@
 #include "host/loop/program.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -300,17 +301,24 @@ stamp_module(const char *module, const char *directory)
     return stamp_name(file.text, directory) + stamp_name(package.text, directory);
 }
 
+/* The inode shows that a symbolic link leads to another release. */
+static uint64_t
+stamp_folder(const char *path)
+{
+    struct stat folder;
+    return stat(path, &folder) == 0 ? folder.st_ino : 0;
+}
+
 uint64_t
 program_stamp(const char *const *arguments, const char *directory)
 {
     struct program_path path;
-    struct stat folder;
     const char *script = program_script(arguments);
-    /* The inode shows that a symbolic link leads to another release. */
-    uint64_t stamp = stat(directory, &folder) == 0 ? folder.st_ino : 0;
-    /* An update of an interpreter's package is no deployment. */
-    if (!is_interpreter(arguments[0]) && program_find(arguments[0], directory, &path)) {
-        stamp += stamp_file(&path);
+    uint64_t stamp = stamp_folder(directory);
+    if (program_find(arguments[0], directory, &path)) {
+        /* An update of an interpreter's package is no deployment, but another environment is. */
+        stamp += is_interpreter(arguments[0]) ? 0 : stamp_file(&path);
+        stamp += stamp_folder(dirname(path.text));
     }
     for (size_t i = 1; arguments[i] != NULL; i++) {
         if (arguments[i] == script) {

@@ -186,6 +186,10 @@ on_prepare(uv_prepare_t *prepare)
         memory_trim();
     }
     runtime->events_prepared = runtime->stats.events;
+    workers_serve(&runtime->workers);
+    if (runtime->finished) {
+        return;
+    }
     uv_update_time(&runtime->loop);
     if (at.ns == INSTANT_NEVER.ns) {
         uv_timer_stop(&runtime->timer);

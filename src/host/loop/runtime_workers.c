@@ -17,6 +17,7 @@ runtime_init_workers(struct runtime *runtime)
         .log = runtime->config.log };
     runtime->workers.owner = runtime;
     runtime->workers.on_event = on_event;
+    list_init(&runtime->workers.failed);
 }
 
 struct workers *

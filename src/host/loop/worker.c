@@ -3,24 +3,25 @@
  * worker.c - one program, its pipes, and the calls that it has not answered yet.
  *
  * States: running (process and pipes are there), leaving (the process is there, but is of no use any more), waiting (for
- * the retry timer), stopping. Failures that are found while the engine is inside a call are put off to the loop's next
- * turn by `later`.
+ * the retry timer), stopping.
  */
 #include "host/loop/worker.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/buf.h"
 #include "base/list.h"
-#include "base/tickets.h"
+#include "base/reason.h"
 #include "host/loop/child.h"
 #include "host/loop/child_reading.h"
-#include "host/loop/worker_input.h"
+#include "host/loop/worker_call.h"
 #include "host/loop/worker_message.h"
 #include "host/loop/worker_silence.h"
 
@@ -29,15 +30,8 @@
 /* Between two checks of a process that starts or has work. */
 #define WATCH_MS 250u
 
-struct open_call {
-    struct list link;     /* in worker->open or worker->failed */
-    struct ticket ticket; /* in worker->by_ticket while it is open */
-    struct worker_line line;
-    uint64_t number;        /* among the calls of this worker; 0: nobody waits for it */
-    uint64_t deadline_ns;   /* by the loop's clock */
-    const char *error_type; /* in worker->failed */
-    char message[160];
-};
+/* So many checks make the second of on_blocked. */
+#define BLOCKED_CHECKS 4u
 
 struct worker {
     struct worker_config config;
@@ -45,19 +39,21 @@ struct worker {
     struct worker_input input; /* its stdin */
     uv_pipe_t out;             /* its stdout */
     uv_timer_t timer;          /* restart, or the kill after a stop */
-    uv_timer_t later;          /* deliver failures */
     uv_timer_t watch;          /* runs while it starts or has work */
     unsigned handles;          /* not closed yet; the process is one */
     bool process_alive;        /* or being started */
     bool leaving;              /* it was told to end, and serves no calls */
     bool has_started;          /* see WORKER_START_MIN_NS */
     bool is_hung;              /* that is why it leaves */
+    bool has_answered;         /* this process */
+    bool has_failed;           /* the last process that has ended */
     bool pipes_open;
     bool stopping;
     struct list open;
-    struct list failed;
     struct tickets by_ticket;
-    bool wants_cancellations;
+    uint64_t abandoned_count; /* of the open calls */
+    uint64_t unread_checks;   /* in a row, since its last answer */
+    struct worker_told told;
     bool warned_no_result;  /* once for each process */
     bool warned_echo;       /* likewise */
     uint64_t cancelled_max; /* an answer up to this id may have crossed its cancellation */
@@ -65,7 +61,6 @@ struct worker {
     struct worker_reader reader;
     uint8_t chunk[READ_SIZE];
     uint64_t pause_ns;
-    uint64_t outage_ns;
     uint64_t started_ns;
     uint64_t answered_ns;        /* by the loop's clock */
     uint64_t cancelled_until_ns; /* the latest deadline of a cancelled call */
@@ -73,13 +68,13 @@ struct worker {
     uint64_t hangs;
     struct worker_call_counts calls;
     struct worker_silence silence;
-    char last_error[160];
+    char last_error[WORKER_ERROR_SIZE];
     size_t size;             /* of this allocation */
     const char *arguments[]; /* followed by their texts, and the directory */
 };
 
-/* The four timers. */
-#define HANDLES_OF_ITS_LIFE 4
+/* The three timers. */
+#define HANDLES_OF_ITS_LIFE 3
 
 static void start(struct worker *worker);
 static void spawn_again(uv_timer_t *timer);
@@ -128,74 +123,34 @@ close_handle(struct worker *worker, uv_handle_t *handle)
 }
 
 static void
-free_call(struct worker *worker, struct open_call *call)
-{
-    list_remove(&call->link);
-    mem_give(worker->config.host->mem, call, sizeof(*call));
-}
-
-static void
-stop_awaiting(struct worker *worker, struct open_call *call)
+stop_awaiting(struct worker *worker, struct worker_call *call)
 {
     worker->calls.awaited -= call->number != 0;
     call->number = 0;
 }
 
 static void
-end_call(struct worker *worker, struct open_call *call)
+let_go(struct worker *worker, struct worker_call *call)
 {
     stop_awaiting(worker, call);
+    worker->abandoned_count -= call->is_abandoned;
     tickets_remove(&worker->by_ticket, &call->ticket);
-    free_call(worker, call);
-}
-
-/* Failures are told from the loop, never from inside worker_call. */
-
-static void
-deliver_failures(uv_timer_t *timer)
-{
-    struct worker *worker = timer->data;
-    while (!list_empty(&worker->failed)) {
-        struct open_call *call = CONTAINER_OF(worker->failed.next, struct open_call, link);
-        struct worker_result result = {
-            .ticket = call->ticket.number,
-            .error_type = span_from_text(call->error_type),
-            .message = span_from_text(call->message),
-        };
-        list_remove(&call->link);
-        worker->config.on_result(worker->config.owner, &result);
-        mem_give(worker->config.host->mem, call, sizeof(*call));
-    }
 }
 
 static void
-fail_call(
-    struct worker *worker, struct open_call *call, const char *error_type, const char *message)
+end_call(struct worker *worker, struct worker_call *call)
 {
-    list_remove(&call->link);
-    tickets_remove(&worker->by_ticket, &call->ticket);
-    stop_awaiting(worker, call);
-    call->error_type = error_type;
-    snprintf(call->message, sizeof(call->message), "%s", message);
-    list_push(&worker->failed, &call->link);
-    uv_timer_start(&worker->later, deliver_failures, 0, 0);
-}
-
-static void
-fail_open_calls(struct worker *worker, const char *message)
-{
-    LIST_EACH (struct open_call, call, &worker->open, link) {
-        fail_call(worker, call, "WorkerDied", message);
-    }
+    let_go(worker, call);
+    worker_call_free(worker->config.host->mem, call);
 }
 
 /* What it answers. */
 
-static struct open_call *
+static struct worker_call *
 find_call(struct worker *worker, uint64_t ticket)
 {
     struct ticket *found = tickets_find(&worker->by_ticket, ticket);
-    return found == NULL ? NULL : CONTAINER_OF(found, struct open_call, ticket);
+    return found == NULL ? NULL : CONTAINER_OF(found, struct worker_call, ticket);
 }
 
 /* The log omits the line, which has a caller's arguments. */
@@ -214,6 +169,8 @@ static void
 note_answer(struct worker *worker)
 {
     worker->has_started = true;
+    worker->has_answered = true;
+    worker->unread_checks = 0;
     worker->answered_ns = loop_now_ns(worker);
     worker->silence = (struct worker_silence){ 0 };
 }
@@ -226,7 +183,7 @@ take_line(struct worker *worker, struct span line)
     }
     struct worker_result result = { .success = false };
     arena_reset(&worker->reader.arena);
-    struct open_call *call = NULL;
+    struct worker_call *call = NULL;
     enum worker_message_kind kind = worker_message_read_answer(&worker->reader, line, &result);
     if (kind == WORKER_MESSAGE_ECHO) {
         warn_of_echo(worker);
@@ -246,8 +203,7 @@ take_line(struct worker *worker, struct span line)
             return;
         }
     }
-    if (call == NULL &&
-        worker_message_read_said(&worker->reader, line, &worker->wants_cancellations)) {
+    if (call == NULL && worker_message_read_said(&worker->reader, line, &worker->told)) {
         worker->config.on_said(worker->config.owner, line);
         return;
     }
@@ -300,7 +256,7 @@ kill_now(uv_timer_t *timer)
     }
 }
 
-/* It is of no use any more. Its exit fails the open calls, and is followed by a new start. */
+/* It is of no use any more. Its exit ends the open calls, and is followed by a new start. */
 static void
 dismiss(struct worker *worker, int signal_number)
 {
@@ -330,6 +286,23 @@ on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
     take_lines(worker, worker->line.size - (size_t)size);
 }
 
+/* The exit of a process may be noticed before its last answers. */
+static void
+read_rest(struct worker *worker)
+{
+    uv_os_fd_t out = -1;
+    int left = 0;
+    if (!worker->pipes_open || uv_fileno((uv_handle_t *)&worker->out, &out) != 0 ||
+        ioctl(out, FIONREAD, &left) != 0) {
+        return;
+    }
+    for (ssize_t size; left > 0 && worker->pipes_open && !worker->line.overflowed &&
+                       (size = read(out, worker->chunk, READ_SIZE)) > 0;
+         left -= (int)size) {
+        on_read((uv_stream_t *)&worker->out, size, &(uv_buf_t){ .base = (char *)worker->chunk });
+    }
+}
+
 /* Supervision. */
 
 static bool
@@ -343,6 +316,32 @@ has_work(const struct worker *worker)
                                      : !worker_input_is_awaited(&worker->input, worker->child.pid);
 }
 
+/* It waits for input, so it has skipped its cancelled calls. They stay open, in case it has a queue of its own. */
+static void
+note_idle(struct worker *worker)
+{
+    worker->silence.has_dropped_call |=
+        !worker->told.wants_cancellations &&
+        worker_silence_has_timed_out(&worker->silence, loop_now_ns(worker));
+    worker_silence_note_idle(&worker->silence);
+    for (struct list *link = worker->open.prev; worker->abandoned_count > 0; link = link->prev) {
+        struct worker_call *call = CONTAINER_OF(link, struct worker_call, link);
+        worker->abandoned_count -= call->is_abandoned;
+        call->is_abandoned = false;
+    }
+}
+
+static void
+watch_input(struct worker *worker)
+{
+    const bool is_unread =
+        worker->has_started && worker->calls.awaited > 0 && !worker_input_is_empty(&worker->input);
+    worker->unread_checks = is_unread ? worker->unread_checks + 1 : 0;
+    if (worker->unread_checks > BLOCKED_CHECKS) {
+        worker->config.on_blocked(worker->config.owner);
+    }
+}
+
 static void
 on_watch(uv_timer_t *timer)
 {
@@ -351,11 +350,12 @@ on_watch(uv_timer_t *timer)
     uint64_t lived_ns = uv_hrtime() - worker->started_ns;
     if (!worker->has_started && lived_ns >= WORKER_START_MIN_NS) {
         bool is_assumed = lived_ns >= WORKER_START_MAX_NS &&
-                          (worker->restarts > 0 || child_check_reading(worker->child.pid,
-                                                       worker->input.read_end) == CHILD_IS_HIDDEN);
-        worker->has_started =
-            is_assumed || worker_input_is_awaited(&worker->input, worker->child.pid);
+                          (worker->has_failed || child_check_reading(worker->child.pid,
+                                                     worker->input.read_end) == CHILD_IS_HIDDEN);
+        worker->has_started = is_assumed || worker->told.has_registered ||
+                              worker_input_is_awaited(&worker->input, worker->child.pid);
     }
+    watch_input(worker);
     if (worker_silence_is_hang(&worker->silence, host->hang_time_ns, loop_now_ns(worker))) {
         LOG_ERROR(host->log, "worker.hung", LOG_TEXT("worker", worker->config.arguments[0]),
             LOG_TEXT("name", worker->config.name), LOG_U64("pid", (uint64_t)worker->child.pid),
@@ -368,10 +368,7 @@ on_watch(uv_timer_t *timer)
         /* Counted in checks, so that a pause of the node or its host does not count. */
         worker->silence.owed_ns += WATCH_MS * MS_NS;
     } else {
-        worker->silence.has_dropped_call |=
-            !worker->wants_cancellations &&
-            worker_silence_has_timed_out(&worker->silence, loop_now_ns(worker));
-        worker_silence_note_idle(&worker->silence);
+        note_idle(worker);
         if (worker->has_started) {
             uv_timer_stop(timer);
         }
@@ -380,7 +377,8 @@ on_watch(uv_timer_t *timer)
 
 /* Its life. */
 
-static void
+/* Returns for how long it is not expected to serve calls. */
+static uint64_t
 retry_later(struct worker *worker)
 {
     uint64_t lived_ns = uv_hrtime() - worker->started_ns;
@@ -392,20 +390,26 @@ retry_later(struct worker *worker)
     }
     /* A program that crashes again and again will probably take as long the next time. */
     bool crashes = !worker->is_hung && worker->pause_ns > WORKER_RETRY_MIN_NS;
-    worker->outage_ns = worker->pause_ns + (crashes ? lived_ns : 0);
     worker->is_hung = false;
+    worker->has_failed = true;
     arm(worker, spawn_again, worker->pause_ns);
+    return worker->pause_ns + (crashes ? lived_ns : 0);
 }
 
+/* This also notes which calls the process may have begun. It gets none of the others. */
 static void
 drop_pipes(struct worker *worker)
 {
-    if (worker->pipes_open) {
-        worker->pipes_open = false;
-        worker_input_close(&worker->input);
-        close_handle(worker, (uv_handle_t *)&worker->input.pipe);
-        close_handle(worker, (uv_handle_t *)&worker->out);
+    if (!worker->pipes_open) {
+        return;
     }
+    worker->pipes_open = false;
+    const uint64_t read_size = worker_input_close(&worker->input);
+    LIST_EACH (struct worker_call, call, &worker->open, link) {
+        call->may_have_begun = worker_line_was_read(&call->line, read_size);
+    }
+    close_handle(worker, (uv_handle_t *)&worker->input.pipe);
+    close_handle(worker, (uv_handle_t *)&worker->out);
 }
 
 /* There is no process any more. false: nor is there a worker. */
@@ -415,13 +419,13 @@ forget_process(struct worker *worker)
     bool goes_on = !worker->stopping;
     worker->process_alive = false;
     worker->leaving = false;
-    worker->wants_cancellations = false;
+    worker->told = (struct worker_told){ false, false };
     worker->warned_no_result = false;
     worker->warned_echo = false;
     worker->has_started = false;
+    worker->has_answered = false;
     worker_silence_note_end(&worker->silence, worker->is_hung);
     uv_timer_stop(&worker->watch);
-    /* What it printed before it ended is still in the pipe's buffer; it is lost with it. */
     drop_pipes(worker);
     if (!goes_on) {
         close_handle(worker, (uv_handle_t *)&worker->timer);
@@ -430,12 +434,47 @@ forget_process(struct worker *worker)
     return goes_on;
 }
 
+/* Tell the pool, and give it the calls. The worker may be stopped afterwards. */
+static void
+report_end(struct worker *worker, struct worker_end end)
+{
+    struct list calls;
+    list_init(&calls);
+    LIST_EACH (struct worker_call, call, &worker->open, link) {
+        if (call->number == 0) {
+            end_call(worker, call);
+        } else {
+            let_go(worker, call);
+            list_move(&calls, &call->link);
+        }
+    }
+    buf_reset(&worker->line);
+    end.calls = &calls;
+    worker->config.on_ended(worker->config.owner, &end);
+}
+
+static void
+recycle(struct worker *worker)
+{
+    LOG_INFO(worker->config.host->log, "worker.recycled",
+        LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("name", worker->config.name));
+    worker->has_failed = false;
+    worker->pause_ns = 0;
+    arm(worker, spawn_again, 0);
+    report_end(worker,
+        (struct worker_end){ .reason = "the worker exited with status 0 after it had read the call",
+            .is_recycled = true });
+}
+
 static void
 on_exit(struct child *child, int status, int signal_number)
 {
     struct worker *worker = CONTAINER_OF(child, struct worker, child);
     char *message = worker->last_error;
     const size_t size = sizeof(worker->last_error);
+    worker->leaving = true;
+    read_rest(worker);
+    const bool has_answered = worker->has_answered;
     if (!forget_process(worker)) {
         return;
     }
@@ -445,28 +484,29 @@ on_exit(struct child *child, int status, int signal_number)
         snprintf(message, size, "the worker wrote a line that is too long");
     } else if (signal_number != 0) {
         snprintf(message, size, "the worker was killed by signal %d", signal_number);
-    } else {
+    } else if (status != 0 || !has_answered) {
         snprintf(message, size, "the worker exited with status %d", status);
+    } else {
+        recycle(worker);
+        return;
     }
-    retry_later(worker);
+    const uint64_t outage_ns = retry_later(worker);
     LOG_ERROR(worker->config.host->log, "worker.ended",
         LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("name", worker->config.name),
         LOG_TEXT("reason", message), LOG_U64("open_calls", worker->by_ticket.count),
         LOG_MS("pause_ms", worker->pause_ns));
-    fail_open_calls(worker, message);
-    buf_reset(&worker->line);
-    worker->config.on_ended(worker->config.owner, worker);
+    report_end(worker, (struct worker_end){ .reason = message, .outage_ns = outage_ns });
 }
 
-static void
+/* Returns what retry_later() does. */
+static uint64_t
 start_failed(struct worker *worker, const char *reason, const char *advice)
 {
     LOG_ERROR(worker->config.host->log, "worker.cannot_start",
         LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("name", worker->config.name),
         LOG_TEXT("reason", reason), LOG_TEXT("advice", advice));
     snprintf(worker->last_error, sizeof(worker->last_error), "the worker cannot be started");
-    fail_open_calls(worker, worker->last_error);
-    retry_later(worker);
+    return retry_later(worker);
 }
 
 static void
@@ -475,8 +515,9 @@ on_start(struct child *child, const struct program_fault *fault)
     struct worker *worker = CONTAINER_OF(child, struct worker, child);
     if (fault != NULL) {
         if (forget_process(worker)) {
-            start_failed(worker, fault->what.text, fault->advice.text);
-            worker->config.on_ended(worker->config.owner, worker);
+            const uint64_t outage_ns = start_failed(worker, fault->what.text, fault->advice.text);
+            report_end(worker,
+                (struct worker_end){ .reason = worker->last_error, .outage_ns = outage_ns });
         }
     } else if (worker->stopping) {
         arm(worker, kill_now, WORKER_STOP_NS); /* its stdin has ended already */
@@ -536,7 +577,7 @@ start(struct worker *worker)
     worker->started_ns = uv_hrtime();
     int status = open_pipes(worker, &program);
     if (status != 0) {
-        start_failed(worker, uv_strerror(status), "raise the limit of open files");
+        (void)start_failed(worker, uv_strerror(status), "raise the limit of open files");
         return;
     }
     worker->process_alive = true;
@@ -556,7 +597,7 @@ spawn_again(uv_timer_t *timer)
         arm(worker, spawn_again, MS_NS);
         return;
     }
-    worker->restarts++;
+    worker->restarts += worker->has_failed;
     start(worker);
 }
 
@@ -595,17 +636,14 @@ worker_create(const struct worker_config *config)
         return NULL;
     }
     list_init(&worker->open);
-    list_init(&worker->failed);
     buf_init(&worker->line, config->host->mem, WORKER_LINE_MAX);
     json_tape_init(&worker->reader.tape, config->host->mem);
     arena_init(&worker->reader.arena, config->host->mem);
     uv_timer_init(config->host->loop, &worker->timer);
-    uv_timer_init(config->host->loop, &worker->later);
     uv_timer_init(config->host->loop, &worker->input.timer);
     uv_timer_init(config->host->loop, &worker->watch);
     tickets_init(&worker->by_ticket, config->host->mem);
     worker->timer.data = worker;
-    worker->later.data = worker;
     worker->watch.data = worker;
     worker->handles = HANDLES_OF_ITS_LIFE;
     start(worker);
@@ -614,52 +652,28 @@ worker_create(const struct worker_config *config)
 
 /* What it is asked. */
 
-static bool
-send_line(struct worker *worker, struct open_call *call, const struct worker_question *question)
+bool
+worker_take(struct worker *worker, struct worker_call *call)
 {
-    struct buf *bytes = &call->line.bytes;
-    buf_init(bytes, worker->config.host->mem, WORKER_LINE_MAX);
-    worker_message_write_call(bytes, question);
-    if (bytes->overflowed || worker->input.size + bytes->size > WORKER_QUEUE_MAX) {
-        buf_destroy(bytes);
+    if (worker->by_ticket.count >= WORKER_CALLS_MAX ||
+        worker->input.size + call->line.bytes.size > WORKER_QUEUE_MAX) {
         return false;
     }
-    worker_input_push(&worker->input, &call->line);
-    return true;
-}
-
-void
-worker_call(struct worker *worker, const struct worker_question *question)
-{
-    struct open_call *call = mem_take(worker->config.host->mem, sizeof(*call));
-    if (call == NULL) {
-        LOG_ERROR(worker->config.host->log, "worker.no_memory",
-            LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("name", worker->config.name));
-        return; /* The engine's own deadline ends the call. */
-    }
-    tickets_add(&worker->by_ticket, &call->ticket, question->ticket);
-    list_init(&call->link);
+    tickets_add(&worker->by_ticket, &call->ticket, call->ticket.number);
     list_push(&worker->open, &call->link);
-    if (!worker->process_alive || worker->leaving || worker->stopping) {
-        fail_call(
-            worker, call, "WorkerDied", "the worker is not running; it is being started again");
-    } else if (worker->by_ticket.count > WORKER_CALLS_MAX || !send_line(worker, call, question)) {
-        fail_call(worker, call, "WorkerOverloaded",
-            "the worker does not keep up; too many calls wait for it");
-    } else {
-        call->number = ++worker->calls.total;
-        call->deadline_ns = loop_now_ns(worker) + question->timeout_ns;
-        worker->calls.awaited++;
-        if (worker->has_started && uv_is_active((uv_handle_t *)&worker->watch) == 0) {
-            uv_timer_start(&worker->watch, on_watch, WATCH_MS, WATCH_MS);
-        }
+    call->number = ++worker->calls.total;
+    worker->calls.awaited++;
+    worker_input_push(&worker->input, &call->line);
+    if (worker->has_started && uv_is_active((uv_handle_t *)&worker->watch) == 0) {
+        uv_timer_start(&worker->watch, on_watch, WATCH_MS, WATCH_MS);
     }
+    return true;
 }
 
 void
 worker_cancel(struct worker *worker, uint64_t ticket)
 {
-    struct open_call *call = find_call(worker, ticket);
+    struct worker_call *call = find_call(worker, ticket);
     if (call == NULL || call->number == 0) {
         return;
     }
@@ -670,16 +684,17 @@ worker_cancel(struct worker *worker, uint64_t ticket)
     }
     if (worker_input_recall(&worker->input, &call->line)) {
         end_call(worker, call);
-    } else if (worker->wants_cancellations) {
-        struct buf line;
-        buf_init(&line, worker->config.host->mem, WORKER_LINE_MAX);
-        buf_add_text(&line, "{\"cancel\":");
-        buf_add_decimal(&line, ticket);
-        buf_add_text(&line, "}\n");
-        worker_input_notify(&worker->input, &line);
+    } else if (worker->told.wants_cancellations) {
+        struct reason line;
+        reason_set(&line, "{\"cancel\":%" PRIu64 "}\n", ticket);
+        worker_input_notify(&worker->input, worker->config.host->mem, span_from_text(line.text));
         worker_input_done(&worker->input, &call->line, false);
         worker->cancelled_max = ticket > worker->cancelled_max ? ticket : worker->cancelled_max;
         end_call(worker, call);
+    } else {
+        worker_input_release(&worker->input, &call->line);
+        call->is_abandoned = true;
+        worker->abandoned_count++;
     }
 }
 
@@ -690,12 +705,8 @@ worker_stop(struct worker *worker)
     worker->config.name = "";
     drop_pipes(worker);
     while (!list_empty(&worker->open)) {
-        end_call(worker, CONTAINER_OF(worker->open.next, struct open_call, link));
+        end_call(worker, CONTAINER_OF(worker->open.next, struct worker_call, link));
     }
-    while (!list_empty(&worker->failed)) {
-        free_call(worker, CONTAINER_OF(worker->failed.next, struct open_call, link));
-    }
-    close_handle(worker, (uv_handle_t *)&worker->later);
     close_handle(worker, (uv_handle_t *)&worker->watch);
     close_handle(worker, (uv_handle_t *)&worker->input.timer);
     if (worker->process_alive) {
@@ -708,11 +719,11 @@ worker_stop(struct worker *worker)
 static enum worker_state
 state_of(const struct worker *worker)
 {
-    if (!worker->process_alive || worker->leaving) {
+    if (worker->is_hung) {
         return WORKER_DOWN;
     }
     if (!worker->has_started) {
-        return worker->restarts == 0 ? WORKER_STARTING : WORKER_DOWN;
+        return worker->has_failed ? WORKER_DOWN : WORKER_STARTING;
     }
     /* Without open calls it is up again, or its pool would never give it one to answer. */
     bool is_silent = (worker->silence.has_dropped_call && worker->calls.awaited > 0) ||
@@ -730,19 +741,26 @@ worker_status(const struct worker *worker)
         .open_calls = worker->calls.awaited,
         .restarts = worker->restarts,
         .hangs = worker->hangs,
+        .has_registered = worker->told.has_registered,
         .last_error = worker->last_error };
 }
 
 uint64_t
-worker_load(const struct worker *worker)
+worker_load(const struct worker *worker, uint32_t concurrency)
 {
-    if (!worker->process_alive || worker->leaving) {
-        return 5 * WORKER_CALLS_MAX;
+    if (!worker->process_alive && worker->pause_ns > WORKER_AWAITED_PAUSE_NS) {
+        return WORKER_LOAD_AWAY | WORKER_LOAD_FULL;
     }
-    enum worker_state state = state_of(worker);
-    /* After a cancellation, the process may be stuck in that call, so busy ones are better. */
-    return worker->calls.awaited + (worker->silence.last_call != 0 ? WORKER_CALLS_MAX : 0) +
-           (state == WORKER_SILENT || state == WORKER_DOWN ? 2 * WORKER_CALLS_MAX : 0);
+    const enum worker_state state = state_of(worker);
+    const bool is_full =
+        !worker->process_alive || worker->leaving ||
+        (concurrency > 0 && worker->calls.awaited + worker->abandoned_count >= concurrency);
+    /* A recycled process may still load its code, so it comes after equally busy ones. */
+    const bool is_loading = state == WORKER_STARTING && worker->answered_ns != 0;
+    return 2 * worker->calls.awaited + is_loading +
+           (worker->silence.last_call != 0 ? WORKER_LOAD_DOUBTED : 0) +
+           (is_full ? WORKER_LOAD_FULL : 0) + (state == WORKER_DOWN ? WORKER_LOAD_DOWN : 0) +
+           (state == WORKER_SILENT ? WORKER_LOAD_SILENT : 0);
 }
 
 bool
@@ -750,11 +768,5 @@ worker_is_idle(const struct worker *worker)
 {
     bool has_dropped_all = worker->calls.awaited == 0 && worker->silence.last_call == 0 &&
                            loop_now_ns(worker) >= worker->cancelled_until_ns;
-    return list_empty(&worker->failed) && (list_empty(&worker->open) || has_dropped_all);
-}
-
-uint64_t
-worker_outage_ns(const struct worker *worker)
-{
-    return worker->outage_ns;
+    return list_empty(&worker->open) || has_dropped_all;
 }

@@ -7,7 +7,7 @@
  *                 {"describe":[...]}, {"register":[...]}, {"withdraw":[...]}: of its functions, at any time
  *
  * Many calls may be open at once and are answered in any order. A worker that ends or hangs is started again with
- * back-off, for ever; its open calls fail with WorkerDied. stderr is ours. A worker ends by itself when
+ * back-off, for ever; its open calls go back to its pool. stderr is ours. A worker ends by itself when
  * its stdin ends; after WORKER_STOP_NS it is killed.
  */
 #ifndef HOST_LOOP_WORKER_H
@@ -18,6 +18,7 @@
 #include <uv.h>
 
 #include "base/instant.h"
+#include "base/list.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/span.h"
@@ -29,9 +30,13 @@
 #define WORKER_RETRY_MIN_NS (100 * MS_NS)
 #define WORKER_RETRY_MAX_NS (30 * SEC_NS)
 #define WORKER_STOP_NS      (2 * SEC_NS)
+#define WORKER_ERROR_SIZE   160
+
+/* Calls wait for a process whose pause is at most so long. After that it crashes too often. */
+#define WORKER_AWAITED_PAUSE_NS SEC_NS
 
 /*
- * A process has started once it answers, or waits for input after MIN. After MAX, that is assumed
+ * A process has started once it answers, or after MIN if it has registered or waits for input. After MAX, that is assumed
  * of a restarted process, and of one that /proc does not show.
  */
 #define WORKER_START_MIN_NS SEC_NS
@@ -39,6 +44,7 @@
 
 struct children;
 struct worker;
+struct worker_call;
 
 /* How a call ended. Everything borrows and dies with the call. */
 struct worker_result {
@@ -58,18 +64,28 @@ struct worker_host {
     uint64_t hang_time_ns; /* the limit of worker_silence.h */
 };
 
+/* How a process has ended. */
+struct worker_end {
+    const char *reason;
+    bool is_recycled; /* it has exited with 0 after answering calls, and is started again at once */
+    uint64_t outage_ns; /* for how long it is not expected to serve calls */
+    struct list *calls; /* whose callers wait; the pool takes all */
+};
+
 struct worker_config {
     const struct worker_host *host;
     const char *const *arguments; /* NULL-terminated; copied */
     const char *directory;        /* copied */
     const char *name;             /* borrowed until worker_stop() */
     void *owner;
-    /* Once for each worker_call, from the loop, never from inside a function of this header. */
+    /* For each answer, from the loop, never from inside a function of this header. */
     void (*on_result)(void *owner, const struct worker_result *result);
     /* It said something of its functions: a JSON object that dies with the call. From the loop, too. */
     void (*on_said)(void *owner, struct span line);
     /* Its program ended or did not start, and is started again. From the loop, too. */
-    void (*on_ended)(void *owner, const struct worker *worker);
+    void (*on_ended)(void *owner, const struct worker_end *end);
+    /* A call has been unread for a second, since the process works on another. Repeated while that lasts. */
+    void (*on_blocked)(void *owner);
 };
 
 /* Starts it. NULL: no memory. A program that cannot be started is tried again like one that ended. */
@@ -85,19 +101,18 @@ struct worker_question {
     const struct execution *execution; /* or NULL */
     uint64_t timeout_ns;
 };
-void worker_call(struct worker *worker, const struct worker_question *question);
+
+/* Give a call to a process that has room (worker_load). false: too many wait for it, and the call is left to the caller. */
+MUST_CHECK bool worker_take(struct worker *worker, struct worker_call *call);
 
 /* Drop the call if the worker has not read it, else tell a worker that has asked for it. on_result follows only if neither applies. */
 void worker_cancel(struct worker *worker, uint64_t ticket);
-
-/* In on_ended: for how long it is not expected to serve calls. */
-uint64_t worker_outage_ns(const struct worker *worker);
 
 /* End the program, forget open calls; the memory goes when the loop has closed the handles. */
 void worker_stop(struct worker *worker);
 
 enum worker_state {
-    WORKER_STARTING = 0, /* for the first time */
+    WORKER_STARTING = 0, /* for the first time, or after recycling */
     WORKER_UP,
     WORKER_SILENT,   /* calls have timed out since its last answer */
     WORKER_DOWN,     /* it has ended, and has not started again yet */
@@ -109,16 +124,25 @@ struct worker_status {
     enum worker_state state;
     uint64_t pid;        /* 0: none */
     uint64_t open_calls; /* whose callers wait */
-    uint64_t restarts;
+    uint64_t restarts;   /* after failures */
     uint64_t hangs;
-    const char *last_error; /* why it last ended; empty: it has not. Borrowed */
+    bool has_registered;
+    const char *last_error; /* why it last failed; empty: it has not. Borrowed */
 };
 struct worker_status worker_status(const struct worker *worker);
 
-/* Lower is better for a new call: its open calls, and more if it is silent or down. */
-uint64_t worker_load(const struct worker *worker);
+/* The parts of a load above the open calls, in rising order. So a call rather waits for a sound process than goes to a silent one. */
+constexpr uint64_t WORKER_LOAD_DOUBTED = UINT64_C(1)
+                                         << 32;          /* it may be stuck in a cancelled call */
+constexpr uint64_t WORKER_LOAD_FULL = UINT64_C(1) << 33; /* it takes no call now */
+constexpr uint64_t WORKER_LOAD_DOWN = UINT64_C(1) << 34;
+constexpr uint64_t WORKER_LOAD_SILENT = UINT64_C(1) << 35;
+constexpr uint64_t WORKER_LOAD_AWAY = UINT64_C(1) << 36; /* see WORKER_AWAITED_PAUSE_NS */
 
-/* Each call has ended and was reported, or has expired and was dropped by the process. */
+/* Lower is better for a new call. A `concurrency` of 0 is no limit. */
+uint64_t worker_load(const struct worker *worker, uint32_t concurrency);
+
+/* Each call has ended, or has expired and was dropped by the process. */
 bool worker_is_idle(const struct worker *worker);
 
 #endif

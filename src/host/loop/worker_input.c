@@ -3,6 +3,8 @@
 #include "host/loop/worker_input.h"
 
 #include <fcntl.h>
+#include <limits.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -21,36 +23,64 @@
 struct write_request {
     uv_write_t request;
     struct worker_input *input;
-    struct buf bytes;
+    struct mem *mem;
+    size_t size;
+    char bytes[];
 };
 
 static void
 on_written(uv_write_t *request, int status)
 {
     struct write_request *write = CONTAINER_OF(request, struct write_request, request);
-    struct mem *mem = write->bytes.mem;
-    (void)status; /* a broken pipe is followed by the exit, which fails the calls */
-    write->input->size -= write->bytes.size;
-    buf_destroy(&write->bytes);
-    mem_give(mem, write, sizeof(*write));
+    (void)status; /* a broken pipe is followed by the exit, which ends the calls */
+    write->input->size -= write->size;
+    mem_give(write->mem, write, sizeof(*write) + write->size);
 }
 
-/* Takes over `bytes`, which input->size includes. false: no memory, nothing changed. */
+/* A line that the pipe does not take at once is copied, since its call may end first. false: no memory, nothing changed. */
 static bool
-write_bytes(struct worker_input *input, const struct buf *bytes)
+write_bytes(struct worker_input *input, struct mem *mem, struct span bytes)
 {
-    struct write_request *write = mem_take(bytes->mem, sizeof(*write));
+    uv_stream_t *pipe = (uv_stream_t *)&input->pipe;
+    uv_buf_t part = uv_buf_init((char *)(uintptr_t)bytes.data, (unsigned)bytes.size);
+    /* A pipe takes so much whole or not at all. */
+    if (bytes.size <= PIPE_BUF && uv_try_write(pipe, &part, 1) > 0) {
+        input->written_size += bytes.size;
+        return true;
+    }
+    struct write_request *write = mem_take(mem, sizeof(*write) + bytes.size);
     if (write == NULL) {
         return false;
     }
-    uv_buf_t part = uv_buf_init((char *)bytes->data, (unsigned)bytes->size);
-    write->input = input;
-    write->bytes = *bytes;
-    int status = uv_write(&write->request, (uv_stream_t *)&input->pipe, &part, 1, on_written);
+    *write = (struct write_request){ .input = input, .mem = mem, .size = bytes.size };
+    part.base = memcpy(write->bytes, bytes.data, bytes.size);
+    input->size += bytes.size;
+    input->written_size += bytes.size;
+    int status = uv_write(&write->request, pipe, &part, 1, on_written);
     if (status != 0) {
         on_written(&write->request, status);
     }
     return true;
+}
+
+void
+worker_input_release(struct worker_input *input, struct worker_line *line)
+{
+    input->kept_size -= line->bytes.size;
+    buf_destroy(&line->bytes);
+    list_remove(&line->link);
+}
+
+static void
+keep(struct worker_input *input, struct worker_line *line)
+{
+    list_move(&input->kept, &line->link);
+    line->end = input->written_size;
+    input->size -= line->bytes.size;
+    input->kept_size += line->bytes.size;
+    while (input->kept_size > WORKER_QUEUE_MAX) {
+        worker_input_release(input, LIST_FIRST(struct worker_line, &input->kept, link));
+    }
 }
 
 /* Bytes in the pipe; SIZE_MAX: more than it holds. */
@@ -99,10 +129,10 @@ feed(struct worker_input *input)
     }
     while (input->unanswered <= limit && !list_empty(&input->waiting)) {
         struct worker_line *line = CONTAINER_OF(input->waiting.next, struct worker_line, link);
-        if (!write_bytes(input, &line->bytes)) {
+        if (!write_bytes(input, line->bytes.mem, buf_span(&line->bytes))) {
             break;
         }
-        list_remove(&line->link);
+        keep(input, line);
         input->last = line;
         input->last_size = line->bytes.size;
         input->unanswered++;
@@ -121,6 +151,9 @@ void
 worker_input_open(struct worker_input *input, int read_end)
 {
     list_init(&input->waiting);
+    list_init(&input->kept);
+    input->kept_size = 0;
+    input->written_size = 0;
     input->read_end = fcntl(read_end, F_DUPFD_CLOEXEC, 0);
     input->unanswered = 0;
 }
@@ -129,27 +162,43 @@ static void
 drop(struct worker_input *input, struct worker_line *line)
 {
     input->size -= line->bytes.size;
-    buf_destroy(&line->bytes);
     list_remove(&line->link);
 }
 
-void
+/* Read from the worker's end of the pipe. That end blocks, so read() would not do. */
+static ssize_t
+take_from_pipe(const struct worker_input *input, void *bytes, size_t size)
+{
+    return vmsplice(input->read_end, &(struct iovec){ bytes, size }, 1, SPLICE_F_NONBLOCK);
+}
+
+uint64_t
 worker_input_close(struct worker_input *input)
 {
+    uint8_t bytes[RECALL_SIZE_MAX];
+    uint64_t read_size =
+        input->written_size - uv_stream_get_write_queue_size((uv_stream_t *)&input->pipe);
+    /* The pipe is emptied, so that a child which has outlived the process cannot run a call that goes to another. */
+    for (ssize_t size; (size = take_from_pipe(input, bytes, sizeof(bytes))) > 0;) {
+        read_size -= (uint64_t)size;
+    }
     LIST_EACH (struct worker_line, line, &input->waiting, link) {
         drop(input, line);
     }
+    list_clear(&input->kept);
     if (input->read_end >= 0) {
         (void)close(input->read_end);
     }
     uv_timer_stop(&input->timer);
     input->last = NULL;
+    return read_size;
 }
 
 void
 worker_input_push(struct worker_input *input, struct worker_line *line)
 {
     bool first = list_empty(&input->waiting);
+    line->end = 0;
     input->size += line->bytes.size;
     list_push(&input->waiting, &line->link);
     if (feed(input) || first) {
@@ -158,38 +207,37 @@ worker_input_push(struct worker_input *input, struct worker_line *line)
 }
 
 void
-worker_input_notify(struct worker_input *input, struct buf *bytes)
+worker_input_notify(struct worker_input *input, struct mem *mem, struct span line)
 {
-    input->size += bytes->size;
     input->last = NULL;
-    if (bytes->overflowed || !write_bytes(input, bytes)) {
-        input->size -= bytes->size;
-        buf_destroy(bytes);
-    }
+    (void)write_bytes(input, mem, line);
 }
 
-/* Empty the pipe if it holds just the last line. The worker's end blocks, so read() would not do. */
+/* Empty the pipe if it holds just the last line. */
 static bool
 read_back(struct worker_input *input)
 {
     uint8_t bytes[RECALL_SIZE_MAX];
-    const struct iovec part = { bytes, input->last_size };
     if (input->last_size > sizeof(bytes) || unread_size(input) != input->last_size) {
         return false;
     }
-    ssize_t size = vmsplice(input->read_end, &part, 1, SPLICE_F_NONBLOCK);
+    ssize_t size = take_from_pipe(input, bytes, input->last_size);
     if (size > 0 && (size_t)size < input->last_size) {
         /* The worker has just read the beginning. The pipe is empty, so it takes the rest back. */
         const uv_buf_t rest = uv_buf_init((char *)bytes, (unsigned)size);
         (void)uv_try_write((uv_stream_t *)&input->pipe, &rest, 1);
     }
-    return size == (ssize_t)input->last_size;
+    if (size != (ssize_t)input->last_size) {
+        return false;
+    }
+    input->written_size -= input->last_size;
+    return true;
 }
 
 bool
 worker_input_recall(struct worker_input *input, struct worker_line *line)
 {
-    if (list_empty(&line->link) && (line != input->last || !read_back(input))) {
+    if (line->end != 0 && (line != input->last || !read_back(input))) {
         return false;
     }
     worker_input_done(input, line, false);
@@ -199,10 +247,11 @@ worker_input_recall(struct worker_input *input, struct worker_line *line)
 void
 worker_input_done(struct worker_input *input, struct worker_line *line, bool answered)
 {
-    if (!list_empty(&line->link)) {
+    if (line->end == 0) {
         drop(input, line);
         return;
     }
+    worker_input_release(input, line);
     input->last = input->last == line ? NULL : input->last;
     input->unanswered--;
     /* Not after a cancellation: the next call may be about to be cancelled too. */

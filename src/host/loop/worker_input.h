@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * worker_input.h - lines on their way to a worker's standard input. Private to worker.c.
+ * worker_input.h - lines on their way to a worker's standard input. Private to the files worker*.c.
  *
  * A worker runs whatever it has read, and reads ahead as much as the pipe holds. So calls wait here, where they can be
  * cancelled, and enter the pipe only as fast as the worker takes them.
@@ -12,10 +12,12 @@
 
 #include "base/buf.h"
 #include "base/list.h"
+#include "host/loop/worker.h"
 
 struct worker_line {
-    struct list link; /* in input->waiting until it is written */
-    struct buf bytes; /* until then */
+    struct list link; /* in input->waiting, then in input->kept while it has its bytes */
+    struct buf bytes;
+    uint64_t end; /* input->written_size after it was written; 0: it waits */
 };
 
 /* The owner initialises and closes both handles. */
@@ -25,6 +27,9 @@ struct worker_input {
     int read_end;     /* a copy of the worker's end; -1: none */
     struct list waiting;
     size_t size;                    /* bytes that wait, here or in libuv */
+    struct list kept;               /* written lines, which another process may need */
+    size_t kept_size;               /* at most WORKER_QUEUE_MAX */
+    uint64_t written_size;          /* all that this process was given */
     size_t unanswered;              /* calls written */
     const struct worker_line *last; /* written last, and still open; or NULL */
     size_t last_size;
@@ -36,17 +41,27 @@ struct worker_input {
 /* For a new process. `read_end` is duplicated. */
 void worker_input_open(struct worker_input *input, int read_end);
 
-/* Drops the lines that wait. */
-void worker_input_close(struct worker_input *input);
+/* Take back what the process has not read, and let go of all lines. Returns how many bytes it has read. */
+uint64_t worker_input_close(struct worker_input *input);
 
-/* Queue a call. line->bytes is taken over; `line` lives until it is recalled or done. */
+/* Whether a process that has read so many bytes has the whole call. It need not wait for the line end. */
+static inline bool
+worker_line_was_read(const struct worker_line *line, uint64_t read_size)
+{
+    return line->end != 0 && read_size >= line->end - 1;
+}
+
+/* Queue a call. `line` lives until it is recalled or done, or the input is closed. */
 void worker_input_push(struct worker_input *input, struct worker_line *line);
 
-/* Write a line that is no call, ahead of those that wait. `bytes` is taken over. */
-void worker_input_notify(struct worker_input *input, struct buf *bytes);
+/* Write a line that is no call, ahead of those that wait. */
+void worker_input_notify(struct worker_input *input, struct mem *mem, struct span line);
 
 /* Take a call back. false: the worker may have read it. */
 bool worker_input_recall(struct worker_input *input, struct worker_line *line);
+
+/* Free the bytes of a written line that no other process will get. */
+void worker_input_release(struct worker_input *input, struct worker_line *line);
 
 /* The call was answered, or will not be. */
 void worker_input_done(struct worker_input *input, struct worker_line *line, bool answered);

@@ -2,8 +2,21 @@
 /* worker_message.c - see worker_message.h. */
 #include "host/loop/worker_message.h"
 
+#include "base/printable.h"
 #include "base/reason.h"
 #include "core/json/json_put.h"
+
+/* Escaped, an error must fit the smallest message that a member takes, 1 MiB. */
+constexpr size_t ERROR_TEXT_MAX = (size_t)64 * 1024;
+
+static struct span
+cut_text(struct worker_reader *reader, struct span text)
+{
+    const struct span head = printable_cut(text, ERROR_TEXT_MAX);
+    const struct span marked =
+        head.size == text.size ? text : ARENA_JOIN(&reader->arena, head, SPAN(" [cut]"));
+    return marked.data == NULL ? head : marked;
+}
 
 static struct span
 text_member(
@@ -11,7 +24,7 @@ text_member(
 {
     bool text = index != 0 && json_kind_of(doc, index) == JSON_KIND_STRING;
     struct span value = text ? json_read_text(doc, index, &reader->arena) : SPAN_NONE;
-    return value.data == NULL ? span_from_text(absent) : value;
+    return value.data == NULL ? span_from_text(absent) : cut_text(reader, value);
 }
 
 static bool
@@ -28,7 +41,7 @@ read_error(struct worker_reader *reader, const struct json_doc *doc, uint32_t er
         result->error_type = SPAN("Error");
         result->message = json_kind_of(doc, error) == JSON_KIND_STRING
                               ? text_member(reader, doc, error, "the worker gave no message")
-                              : json_raw(doc, error);
+                              : cut_text(reader, json_raw(doc, error));
         return true;
     }
     if (json_pick(doc, error, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK) {
@@ -124,7 +137,7 @@ worker_message_read_answer(
 }
 
 bool
-worker_message_read_said(struct worker_reader *reader, struct span line, bool *wants_cancellations)
+worker_message_read_said(struct worker_reader *reader, struct span line, struct worker_told *told)
 {
     struct json_doc doc;
     uint32_t id = 0;
@@ -144,8 +157,9 @@ worker_message_read_said(struct worker_reader *reader, struct span line, bool *w
         return false;
     }
     if (cancellations != 0) {
-        *wants_cancellations = span_is(json_raw(&doc, cancellations), "true");
+        told->wants_cancellations = span_is(json_raw(&doc, cancellations), "true");
     }
+    told->has_registered |= registered != 0;
     return described + registered + withdrawn + cancellations > 0;
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* worker_message.h - reads and writes the JSON lines of exec workers. Private to worker.c. */
+/* worker_message.h - reads and writes the JSON lines of exec workers. Private to the files worker*.c. */
 #ifndef HOST_LOOP_WORKER_MESSAGE_H
 #define HOST_LOOP_WORKER_MESSAGE_H
 
@@ -23,9 +23,15 @@ enum worker_message_kind {
 enum worker_message_kind worker_message_read_answer(
     struct worker_reader *reader, struct span line, struct worker_result *result);
 
-/* Whether the line is about the worker's functions or options. It may set the option. */
+/* What a process has told of itself so far. */
+struct worker_told {
+    bool wants_cancellations;
+    bool has_registered;
+};
+
+/* Whether the line is about the worker's functions or options. It may change *told. */
 bool worker_message_read_said(
-    struct worker_reader *reader, struct span line, bool *wants_cancellations);
+    struct worker_reader *reader, struct span line, struct worker_told *told);
 
 /* Append the call, with its line end. */
 void worker_message_write_call(struct buf *bytes, const struct worker_question *question);

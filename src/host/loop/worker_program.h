@@ -5,15 +5,17 @@
 
 #include <stdint.h>
 
-#define WORKER_PROCESSES_MAX 64u
-#define WORKER_NAME_SIZE     96u
+#define WORKER_PROCESSES_MAX   64u
+#define WORKER_CONCURRENCY_MAX 65536u
+#define WORKER_NAME_SIZE       96u
 
 struct worker_program {
     char name[WORKER_NAME_SIZE];  /* unique in its configuration; arguments may be secret */
     const char *const *arguments; /* NULL-terminated */
     const char *directory;
     uint32_t process_count;
-    uint64_t stamp; /* program_stamp() when the configuration was read */
+    uint32_t concurrency; /* open calls of a process; 0: no limit */
+    uint64_t stamp;       /* program_stamp() when the configuration was read */
 };
 
 #endif

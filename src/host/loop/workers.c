@@ -5,6 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "host/loop/worker_call.h"
+#include "host/loop/worker_queue.h"
+
 /* ---- Events of processes ---- */
 
 static void
@@ -22,34 +25,59 @@ on_result(void *owner, const struct worker_result *result)
     pool->workers->on_event(pool->workers->owner, &event);
 }
 
+/* The processes of a pool mostly write the same long line, which the engine need only read once. */
 static void
-on_said(void *owner, struct span line)
+keep_said(struct worker_pool *pool, struct span line)
 {
-    struct worker_pool *pool = owner;
-    const struct event event = { .kind = EVENT_WORKER_SAID, .worker = pool->index, .bytes = line };
-    const struct span key = SPAN("\"register\"");
-    pool->has_registered |= memmem(line.data, line.size, key.data, key.size) != NULL;
-    if (pool->phase == POOL_IN_USE) {
-        pool->workers->on_event(pool->workers->owner, &event);
-    } else if (pool->phase == POOL_TRIAL) {
+    const struct span last = span_after(buf_span(&pool->said), pool->last_said_at);
+    if (last.size != line.size + 1 || !span_starts_with(last, line)) {
+        pool->last_said_at = pool->said.size;
         buf_add(&pool->said, line);
         buf_add_text(&pool->said, "\n");
     }
 }
 
 static void
-on_ended(void *owner, const struct worker *worker)
+on_said(void *owner, struct span line)
+{
+    struct worker_pool *pool = owner;
+    const struct event event = { .kind = EVENT_WORKER_SAID, .worker = pool->index, .bytes = line };
+    for (uint32_t i = 0; i < pool->process_count && !pool->has_registered; i++) {
+        pool->has_registered = worker_status(pool->processes[i]).has_registered;
+    }
+    if (pool->phase == POOL_IN_USE) {
+        pool->workers->on_event(pool->workers->owner, &event);
+    } else if (pool->phase == POOL_TRIAL) {
+        keep_said(pool, line);
+    }
+}
+
+static void
+on_ended(void *owner, const struct worker_end *end)
 {
     struct worker_pool *pool = owner;
     const struct event event = { .kind = EVENT_WORKER_ENDED,
         .worker = pool->index,
-        .retry_after_ns = worker_outage_ns(worker) };
-    if (worker_pool_is_serving(pool)) {
+        .success = end->is_recycled,
+        .retry_after_ns = end->outage_ns };
+    worker_queue_take_back(pool, end);
+    if (end->is_recycled ? pool->process_count > 1 : worker_pool_is_serving(pool)) {
         return;
     }
     buf_reset(&pool->said);
+    pool->last_said_at = 0;
     if (pool->phase == POOL_IN_USE) {
         pool->workers->on_event(pool->workers->owner, &event);
+    }
+}
+
+static void
+on_blocked(void *owner)
+{
+    struct worker_pool *pool = owner;
+    for (uint32_t i = 0; i < pool->process_count && pool->concurrency == 0; i++) {
+        const struct worker_status status = worker_status(pool->processes[i]);
+        pool->has_blocked_calls |= status.state == WORKER_UP && status.open_calls == 0;
     }
 }
 
@@ -78,6 +106,7 @@ stop_processes(struct workers *workers, struct worker_pool *pool, bool stops_all
         }
     }
     if (pool->process_count == 0) {
+        worker_queue_clear(pool);
         workers->retired_count -= pool->phase == POOL_RETIRED;
         workers->pools[pool->index] = NULL;
         buf_destroy(&pool->said);
@@ -115,9 +144,12 @@ workers_add(struct workers *workers, const struct worker_program *program, uint3
         .owner = pool,
         .on_result = on_result,
         .on_said = on_said,
-        .on_ended = on_ended };
+        .on_ended = on_ended,
+        .on_blocked = on_blocked };
     *pool = (struct worker_pool){ .workers = workers, .index = *index };
     (void)snprintf(pool->name, sizeof(pool->name), "%s", program->name);
+    list_init(&pool->waiting);
+    tickets_init(&pool->waiting_by_ticket, workers->host.mem);
     buf_init(&pool->said, workers->host.mem, WORKER_QUEUE_MAX);
     workers->pools[*index] = pool;
     for (; pool->process_count < program->process_count; pool->process_count++) {
@@ -131,13 +163,16 @@ workers_add(struct workers *workers, const struct worker_program *program, uint3
 }
 
 void
-workers_use(struct workers *workers, uint32_t index, const char *name)
+workers_use(struct workers *workers, uint32_t index, const struct worker_program *program)
 {
     struct worker_pool *pool = workers->pools[index];
     CHECK(pool->phase != POOL_RETIRED);
     pool->phase = POOL_IN_USE;
     buf_destroy(&pool->said);
-    (void)snprintf(pool->name, sizeof(pool->name), "%s", name);
+    (void)snprintf(pool->name, sizeof(pool->name), "%s", program->name);
+    pool->last_said_at = 0;
+    pool->concurrency = program->concurrency;
+    pool->has_blocked_calls &= pool->concurrency == 0;
 }
 
 void
@@ -156,7 +191,7 @@ workers_poll(struct workers *workers)
     }
     for (uint32_t i = 0; workers->retired_count > 0 && i < WORKERS_MAX; i++) {
         if (workers->pools[i] != NULL && workers->pools[i]->phase == POOL_RETIRED &&
-            !workers->pools[i]->is_held) {
+            !workers->pools[i]->is_held && list_empty(&workers->pools[i]->waiting)) {
             stop_processes(workers, workers->pools[i], false);
         }
     }
@@ -170,6 +205,9 @@ workers_stop(struct workers *workers)
         if (workers->pools[i] != NULL) {
             stop_processes(workers, workers->pools[i], true);
         }
+    }
+    LIST_EACH (struct worker_call, call, &workers->failed, link) {
+        worker_call_free(workers->host.mem, call);
     }
 }
 
@@ -192,26 +230,39 @@ void
 workers_call(struct workers *workers, uint32_t index, const struct worker_question *question)
 {
     CHECK(index < WORKERS_MAX && workers->pools[index] != NULL);
-    struct worker_pool *pool = workers->pools[index];
-    uint64_t least = UINT64_MAX;
-    /* The search begins after the last choice, so equally busy processes alternate. */
-    uint32_t first = pool->last_chosen + 1;
-    for (uint32_t i = 0; i < pool->process_count && least > 0; i++) {
-        uint32_t at = (first + i) % pool->process_count;
-        uint64_t load = worker_load(pool->processes[at]);
-        if (load < least) {
-            least = load;
-            pool->last_chosen = at;
-        }
-    }
-    worker_call(pool->processes[pool->last_chosen], question);
+    worker_queue_add(workers->pools[index], question);
 }
 
 void
 workers_cancel(struct workers *workers, uint32_t index, uint64_t ticket)
 {
-    const struct worker_pool *pool = workers->pools[index];
-    for (uint32_t i = 0; pool != NULL && i < pool->process_count; i++) {
+    struct worker_pool *pool = workers->pools[index];
+    if (pool == NULL || worker_queue_cancel(pool, ticket)) {
+        return;
+    }
+    for (uint32_t i = 0; i < pool->process_count; i++) {
         worker_cancel(pool->processes[i], ticket);
+    }
+}
+
+void
+workers_serve(struct workers *workers)
+{
+    for (uint32_t i = 0; workers->waiting_count > 0 && i < WORKERS_MAX; i++) {
+        if (workers->pools[i] != NULL) {
+            worker_queue_dispatch(workers->pools[i]);
+        }
+    }
+    while (!list_empty(&workers->failed)) {
+        struct worker_call *call = LIST_FIRST(struct worker_call, &workers->failed, link);
+        const struct event event = {
+            .kind = EVENT_RESULT,
+            .ticket = call->ticket.number,
+            .error_type = span_from_text(call->error_type),
+            .reason = span_from_text(call->message),
+        };
+        list_remove(&call->link);
+        workers->on_event(workers->owner, &event);
+        worker_call_free(workers->host.mem, call);
     }
 }

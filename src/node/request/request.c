@@ -277,7 +277,7 @@ error_value(struct node *node, const struct command *command, struct span body)
     json_put_string(&writer, "command", command->asked.function);
     json_end_object(&writer);
     struct span value = node_composed(node);
-    return value.data == NULL ? SPAN("null") : value;
+    return value.data == NULL ? SPAN(FABRIC_ERROR_UNKNOWN) : value;
 }
 
 /* Nobody executed it, or nobody knows: another bridge may have a way. */

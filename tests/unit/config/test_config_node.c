@@ -459,7 +459,7 @@ static const struct wrong {
     { "a plugin", NODE "functions: [{name: img.thumb, plugin: ./thumb.so}]",
         "n.yaml:2:13: key 'exec' is missing in this function; give it a list\n"
         "n.yaml:2:31: unknown key 'plugin' in this function (allowed: name, function_id, version, "
-        "exec, directory, processes, resources, tags, scope, spec)\n" },
+        "exec, directory, processes, concurrency, resources, tags, scope, spec)\n" },
     { "a version that is none", NODE "functions: [{name: x, exec: x, version: 1.0-beta}]",
         "n.yaml:2:41: functions[0].version: '1.0-beta' is not a version; write 1.2.3\n" },
     { "nothing to run", NODE "functions: [{name: x, exec: []}]",

@@ -176,7 +176,7 @@ send_error(struct member *member, const struct member_back *back, struct span er
     buf_reset(&member->out);
     fabric_error_encode(&member->out, error, back->command, error_type);
     struct span body = member_composed(member);
-    send_response(member, back, false, body.size == 0 ? SPAN("{}") : body);
+    send_response(member, back, false, body.size == 0 ? SPAN(FABRIC_ERROR_UNKNOWN) : body);
 }
 
 void
