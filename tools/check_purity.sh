@@ -4,7 +4,7 @@
 # Reads the archives of build/lib/pure (gcc, release) unless others are named. A symbol that one of them defines
 # is not foreign, so give all of them at once. The allocator's door is base/mem.c alone, and texts for
 # humans are formatted in base/reason.c. base/sha256.c calls OpenSSL's digest, which does no I/O.
-# core/json/json_number.c lets the C library convert doubles.
+# core/json/json_number.c lets the C library convert doubles, and base/decode.c UTF-16.
 set -eu
 cd "$(dirname "$0")/.."
 anyone='memcpy memmove memset memcmp memchr strlen check_failed __stack_chk_fail __cpu_model _GLOBAL_OFFSET_TABLE_'
@@ -42,6 +42,7 @@ awk -v anyone="$anyone" -v mem="$mem" '
             if (part[2] == "vsnprintf" && part[1] ~ /libbase\.a\(reason\.c\.o\)$/) continue
             if (part[2] ~ /^SHA256_(Init|Update|Final)$/ && part[1] ~ /libbase\.a\(sha256\.c\.o\)$/) continue
             if (part[2] ~ /^(snprintf|strtod|(__isoc23_)?strtol)$/ && part[1] ~ /\(json_number\.c\.o\)$/) continue
+            if (part[2] ~ /^iconv(_open|_close)?$/ && part[1] ~ /libbase\.a\(decode\.c\.o\)$/) continue
             print part[1] ": may not call " part[2]
         }
         if (symbols == 0) print "purity: no symbol found: is this a build by gcc?"

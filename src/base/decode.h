@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * decode.h - files as editors and shells of Windows write them: with a byte order mark, or in UTF-16. They become plain
- * UTF-8 before anybody looks at them.
+ * UTF-8 before anybody looks at them. Certificates, keys and revocation lists do not come here.
  */
 #ifndef BASE_DECODE_H
 #define BASE_DECODE_H
@@ -13,8 +13,8 @@
 #define DECODED_SIZE_MAX(size_) ((size_) / 2 * 3 + 3)
 
 /*
- * The text without its byte order mark. From `out`, which is empty, when the mark is that of UTF-16; half a character is
- * then U+FFFD. .data NULL and out->overflowed: there is no room for it.
+ * The text without its byte order mark. From `out`, which is empty, when the mark is that of UTF-16; invalid UTF-16 is
+ * returned as it is, for its parser to refuse. .data NULL and out->overflowed: there is no room for it.
  */
 struct span decode_text(struct span text, struct buf *out);
 

@@ -75,10 +75,9 @@ warn_of_skipped_part(struct config_tls_warnings *warnings, const char *key,
     return !is_whole;
 }
 
-/* `link_cert_file` is NULL for a node. */
 static struct config_tls_warnings
-check_ports(const char *cluster_key, const struct config_cluster *cluster,
-    const struct config_admin *admin, const char *link_cert_file)
+check_ports(
+    const char *cluster_key, const struct config_cluster *cluster, const struct config_admin *admin)
 {
     struct config_tls_warnings warnings = { .count = 0 };
     struct reason reason;
@@ -93,9 +92,7 @@ check_ports(const char *cluster_key, const struct config_cluster *cluster,
     bool is_one_address =
         admin->listen.port != 0 && config_is_numeric(host) && host[strspn(host, "0.:")] != '\0';
     const struct tls_peer_files files = files_of(&admin->tls);
-    const struct tls_verdict_use use = { .serves = true,
-        .address = is_one_address ? host : NULL,
-        .other_files = { cluster->tls.cert_file, link_cert_file } };
+    const struct tls_verdict_use use = { .serves = true, .address = is_one_address ? host : NULL };
     if (!tls_verdict_for_peers(&files, &use, log_sink_now().wall, &reason)) {
         add_warning(&warnings, "admin.tls", admin->tls.yaml, &reason);
     }
@@ -110,7 +107,7 @@ struct config_tls_warnings
 config_tls_check_bridge(const struct config_bridge *config)
 {
     struct config_tls_warnings warnings =
-        check_ports("cluster.tls", &config->cluster, &config->admin, config->tls.cert_file);
+        check_ports("cluster.tls", &config->cluster, &config->admin);
     const char *ca_file = config->alerts.webhook.ca_file;
     struct reason reason;
     if (ca_file != NULL && !tls_verdict_for_webhook(ca_file, &reason)) {
@@ -129,5 +126,5 @@ config_tls_check_bridge(const struct config_bridge *config)
 struct config_tls_warnings
 config_tls_check_node(const struct config_cluster *node, const struct config_admin *admin)
 {
-    return check_ports("node.tls", node, admin, NULL);
+    return check_ports("node.tls", node, admin);
 }

@@ -197,7 +197,7 @@ class RenewFiles(RenewCase):
         self.world.write(f"{self.us.name}.yaml", text)
         said = self.world.ctl("--admin", self.us.admin_url, "--token-file", self.world.path("token"), "reload")
         first = text.splitlines().index(' "tls": {') + 1
-        self.assertRegex(said.stdout + said.stderr, rf"yaml:{first}:\d+: warning: tls: a part of")
+        self.assertRegex(said.stdout + said.stderr, rf"yaml:{first}:\d+: warning: tls: .*us-1.pem")
 
     def test_a_fault_in_a_links_trust_hides_none_in_its_certificate(self):
         self.ca["us"].issue("us-1", out="own", start=-9 * DAY, end=-DAY)

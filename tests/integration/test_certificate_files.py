@@ -211,7 +211,7 @@ class UsableFiles(CompanyCase):
         texts = {key: self.issue(key) for key in KEYS}
         allowed = [key for key in KEYS if self.host_allows(key, texts[key]["L"])]
         for key in KEYS.keys() - allowed:
-            self.assert_refused("this host forbids", key, texts[key]["L"], texts["P-256"])
+            self.assert_refused("cannot sign", key, texts[key]["L"], texts["P-256"])
         cases = [*itertools.product(allowed, LAYOUTS), *itertools.product(["P-256"], MORE_LAYOUTS)]
         with concurrent.futures.ThreadPoolExecutor(3) as pool:
             runs = [pool.submit(self.assert_works, key, texts[key], layout) for key, layout in cases]
@@ -225,7 +225,7 @@ class OtherFiles(CompanyCase):
         good = self.issue("P-256")
         self.request("ed25519", LEAF)
         cases = {"does not belong": ("ed25519", good["R"] + good["L"]), "has expired": ("P-256", good["I"] + good["l"]),
-                 "TLS 1.3 does not allow": ("secp256k1", self.issue("secp256k1")["L"]), "too short": ("rsa-1024", self.issue("rsa-1024")["L"])}
+                 "cannot sign": ("secp256k1", self.issue("secp256k1")["L"]), "2048 bits": ("rsa-1024", self.issue("rsa-1024")["L"])}
         for cause, (key, text) in cases.items():
             self.assert_refused(cause, key, text, good)
 

@@ -381,14 +381,14 @@ class RefusedByPeers(Case):
         self.assertEqual(self.warnings(config), [])
         world.root.openssl("x509", "-in", "ca.pem", "-outform", "DER", "-out", "receiver.pem")
         [warning] = self.warnings(config)
-        self.assertRegex(warning, "^alerts.webhook.ca_file: .*receiver.pem is binary")
+        self.assertRegex(warning, "^alerts.webhook.ca_file: .*receiver.pem is not a whole PEM file")
         first, second = world.root.text(), Authority(world, "other").text()
         for content in ((first.strip() + second).encode(), first.encode("utf-16"), (first + textwrap.indent(second, "  ")).encode()):
             pathlib.Path(world.path("receiver.pem")).write_bytes(content)
-            self.assertRegex("".join(self.warnings(config)), "receiver.pem has a part that the webhook's client cannot read")
+            self.assertRegex("".join(self.warnings(config)), "receiver.pem (is not a whole|has data that is not read)")
         pathlib.Path(world.path("receiver.pem")).write_bytes(first.encode() + ssl.PEM_cert_to_DER_cert(second))
-        self.assertRegex("".join(self.warnings(config)), "receiver.pem has binary or encoded data")
-        world.write("receiver.pem", first * 2 + world.root.openssl("x509", "-in", "other.pem", "-addtrust", "serverAuth"))
+        self.assertRegex("".join(self.warnings(config)), "receiver.pem has data that is not read")
+        world.write("receiver.pem", first * 2 + second)
         self.assertEqual(self.warnings(config), [])
         os.mkfifo(world.path("pipe.pem"))
         self.assertRegex("".join(self.warnings(config.replace("receiver.pem", "pipe.pem"))), "pipe.pem must not be a pipe")
@@ -405,17 +405,16 @@ class RefusedByPeers(Case):
         here = "subjectAltName=IP:127.0.0.1"
         for key, authority, extensions, has_chain, words in (
                 ("cluster", issuer, [here], True, None),
-                ("cluster", issuer, [here], False, "ends at CN=issuer"),
-                ("cluster", other, [here], True, "ends at CN=other"),
-                ("cluster", issuer, [here, "extendedKeyUsage=serverAuth"], True, "may not be used by a TLS client"),
+                ("cluster", issuer, [here], False, "CN=issuer is not trusted"),
+                ("cluster", other, [here], True, "CN=other is not trusted"),
+                ("cluster", issuer, [here, "extendedKeyUsage=serverAuth"], True, "extendedKeyUsage"),
                 ("admin", issuer, [here, "extendedKeyUsage=serverAuth"], True, None),
-                ("cluster", servers, [here], True, "CN=servers may not issue for"),
+                ("cluster", servers, [here], True, "CN=servers is refused"),
                 ("admin", servers, [here], True, None),
                 ("admin", other, [here], False, None),
                 ("admin", issuer, ["subjectAltName=DNS:proxy.example,IP:127.9.9.9"], True, None),
                 ("admin", issuer, ["subjectAltName=IP:127.9.9.9"], True, "is not issued for 127.0.0.1"),
-                ("admin", issuer, [here], False, "lacks its issuing authority CN=issuer"),
-                ("admin", issuer, [here, "extendedKeyUsage=clientAuth"], True, "may not be used by a TLS server")):
+                ("admin", issuer, [here, "extendedKeyUsage=clientAuth"], True, "extendedKeyUsage")):
             with self.subTest(key, issuer=authority.name, extensions=extensions, has_chain=has_chain):
                 authority.sign("tried", extensions, -60, 100 * DAY)
                 if not has_chain:
@@ -656,7 +655,7 @@ class WebhookDial(unittest.TestCase):
 
 
 class Formats(unittest.TestCase):
-    def test_each_other_format_is_named_and_its_conversion_works(self):
+    def test_each_other_format_is_refused_and_the_conversion_in_the_message_works(self):
         world = World()
         self.addCleanup(world.close)
         issuer = Authority(world, "issuer", Authority(world, "ca"))
@@ -664,7 +663,6 @@ class Formats(unittest.TestCase):
         bridge = world.bridge("us-1", "us", free_port(), [], ["{name: eu, federation: eu, accept: true}"], link_port=free_port())
         file = pathlib.Path(world.path("us-1.pem"))
         good = file.read_bytes()
-        leaf, authority = (text.strip() for text in certificates_in(good.decode()))
 
         def shell(command):
             return subprocess.run(command.replace("FILE", "us-1.pem"), shell=True, cwd=world.folder, capture_output=True, check=True).stdout
@@ -672,31 +670,18 @@ class Formats(unittest.TestCase):
         def check():
             return subprocess.run([program("mpreg-bridge"), "--check", "--config", bridge.config_file],
                                   capture_output=True, text=True, check=False)
-        pkcs7 = shell("openssl crl2pkcs7 -nocrl -certfile FILE")
-        table = f"Key          Value\n---          -----\nca_chain     [{authority} {authority}]\ncertificate  {leaf}\n"
-        for words, content in (("is PKCS #7", pkcs7), ("is PKCS #7", pkcs7.replace(b"PKCS7", b"CERTIFICATE")),
-                               ("is PKCS #7", shell("openssl crl2pkcs7 -nocrl -certfile FILE -outform DER")),
-                               ("is binary", shell("openssl x509 -in FILE -outform DER")),
-                               ("has a TRUSTED CERTIFICATE", shell("openssl x509 -in FILE -addtrust serverAuth")),
-                               ("has -----BEGIN behind other text", table.encode()),
-                               ("has -----BEGIN behind other text", json.dumps({"certificate": leaf}).encode())):
-            with self.subTest(words, content=content[:30]):
-                file.write_bytes(content)
-                done = check()
-                self.assertIn(f"certificate {file} {words}", done.stderr)
-                self.assertNotEqual(done.returncode, 0)
-                conversion = re.search("convert it: (.*)", done.stderr)
-                file.write_bytes(shell(conversion[1]) if conversion else good)
-                self.assertEqual(check().returncode, 0)
-        file.write_bytes(good)
+        key = pathlib.Path(world.path("us-1.key"))
         pkcs12 = shell("openssl pkcs12 -export -in FILE -inkey us-1.key -passout pass:secret")
-        for name in ("us-1.pem", "us-1.key"):
-            with self.subTest("PKCS #12", name=name):
-                pathlib.Path(world.path(name)).write_bytes(pkcs12)
-                said = check().stderr
-                self.assertIn(f"{name} is PKCS #12", said)
-                conversion = re.search("convert it: (.*)FILE", said)[1]
-                pathlib.Path(world.path(name)).write_bytes(shell(f"{conversion}{name} -passin pass:secret"))
+        for form, path, content in (("PKCS #7", file, shell("openssl crl2pkcs7 -nocrl -certfile FILE")), ("DER", file, shell("openssl x509 -in FILE -outform DER")),
+                                    ("PKCS #12", file, pkcs12), ("UTF-16", file, good.decode().encode("utf-16")),
+                                    ("DER", key, shell("openssl pkey -in us-1.key -outform DER")), ("UTF-16", key, key.read_text().encode("utf-16")),
+                                    ("PKCS #12", key, pkcs12)):
+            with self.subTest(form, file=path.name):
+                path.write_bytes(content)
+                done = check()
+                self.assertEqual(done.returncode, 2)
+                conversion = re.search(f"{path.name} .*{form}: ([^;]*)FILE", done.stderr)[1]
+                path.write_bytes(shell(conversion + path.name + " -passin pass:secret" * (content == pkcs12)))
                 self.assertEqual(check().returncode, 0)
 
 
@@ -883,4 +868,4 @@ class Partners(unittest.TestCase):
         self.us.stop()
         chain[11].issue("us-1")
         done = world.ctl("doctor", "-o", "json", "--config", self.us.config_file)
-        self.assertIn("longer than 10 intermediate authorities", done.stdout)
+        self.assertIn("chain too long", done.stdout)

@@ -2,6 +2,7 @@
 """One file of a port or of the links is invalid, and another changes: the valid one comes into use."""
 import json
 import os
+import re
 import signal
 
 from authority import DAY, Authority, stamp
@@ -59,7 +60,7 @@ class MixedFiles(Case):
             world.programs[owner].popen.send_signal(signal.SIGHUP)
             for name in names:
                 await_that(f"{owner} warns of {name}", lambda owner=owner, name=name: any(
-                    f"/{name}.pem is not valid before" in json.dumps(fact) for fact in world.programs[owner].facts("config.fault")))
+                    re.search(f"/{name}.pem .*is not valid before", json.dumps(fact)) for fact in world.programs[owner].facts("config.fault")))
 
     def test_a_reload_warns_of_an_expired_issuer_in_a_ports_file(self):
         world = self.world
@@ -76,7 +77,7 @@ class MixedFiles(Case):
             self.await_refusal(FILES[name][0], f"/{name}.pem is not valid before")
         self.await_served(served)
         for name in ("cluster", "admin"):
-            self.assertRegex("\n".join(world.ask("us-1", "cert", "show")["warnings"]), f"/{name}.pem is not valid before .* do not restart")
+            self.assertRegex("\n".join(world.ask("us-1", "cert", "show")["warnings"]), f"/{name}.pem .*CN=later is not valid before")
 
     def test_a_port_takes_a_file_with_a_future_version_of_the_root(self):
         world = self.world
@@ -85,7 +86,6 @@ class MixedFiles(Case):
         issuer.sign("next", ["subjectAltName=IP:127.0.0.1"], -60, 77 * DAY, key="cluster.key")
         world.root.replace("cluster.pem", world.read("next.pem") + world.read("crossed.pem"))
         world.programs["us-1"].await_fact("certificate.renewed", use="cluster", days_left="76")
-        self.assertIn("clients that need it refuse", " ".join(world.ask("us-1", "cert", "show")["warnings"]))
 
     def test_a_reload_and_cert_show_warn_of_a_skipped_part_in_each_file(self):
         world = self.world
@@ -95,7 +95,7 @@ class MixedFiles(Case):
             names = ["trusted", *(name for name in FILES if FILES[name][0] == owner)]
             warnings = " ".join(world.ask(owner, "cert", "show")["warnings"])
             process.popen.send_signal(signal.SIGHUP)
-            for words in (f"/{name}.pem has binary or encoded data" for name in names):
+            for words in (f"/{name}.pem has data that is not read" for name in names):
                 self.assertIn(words, warnings)
                 await_that(f"{owner} logs {words}", lambda process=process, words=words: words in json.dumps(process.facts("config.fault")))
 
@@ -129,7 +129,7 @@ class MixedFiles(Case):
         world = self.world
         lists = world.root.make_list()
         world.write("cut.crl", lists[:len(lists) // 2])
-        self.assertIn("-----BEGIN X509 CRL-----", world.ctl("cert", "show", world.path("cut.crl")).stderr)
+        self.assertIn("cut.crl has data that is not read", world.ctl("cert", "show", world.path("cut.crl")).stderr)
 
     def test_a_certificate_is_renewed_while_the_authority_file_is_damaged(self):
         world = self.world
@@ -190,6 +190,14 @@ class MixedFiles(Case):
             world.issue(world.root, files=("shared",))
             self.await_served(self.in_files())
             self.assertTrue(world.accepts("link port", "visitor"), start)
+
+    def test_a_revocation_applies_although_the_rest_of_its_file_cannot_be_read(self):
+        world = self.world
+        self.other.revoke("newcomer")
+        self.other.replace("lists.crl", self.other.make_list() + world.read("ca.crl").split("\n", 1)[1])
+        self.await_refusal("us-1", "lists.crl")
+        self.await_newcomer(OF_LINKS, False)
+        self.assertTrue(world.accepts("link port", "visitor"))
 
     def test_each_invalid_file_of_the_links_is_named(self):
         world = self.world

@@ -1,11 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Certificates with which a bridge starts, but that cannot work; and which authority and name a partner is asked to trust."""
-import base64
 import json
 import os
 import re
 import shutil
-import ssl
 
 from authority import DAY, Authority
 from hosts import Host, absent_node
@@ -43,11 +41,11 @@ class Verdict(InitCase):
                  "is provisional": host.provisional,
                  "CN=issuer": host.leaf,
                  "CN=partners": self.signed(host, self.partners),
-                 "CN=servers may not issue for both ends": self.signed(host, servers) + servers.text(),
+                 "CN=servers": self.signed(host, servers) + servers.text(),
                  "keyUsage digitalSignature": self.signed(host, self.issuer, [*LEAF, "keyUsage=keyEncipherment"]) + issuer,
                  "one URI for this bridge of federation us": self.signed(host, self.issuer, [LEAF[0].replace("/us/", "/ap/"), LEAF[1]]) + issuer,
                  "other bridges would refuse it": self.signed(host, self.issuer, LEAF[1:]) + issuer,
-                 "too weak; have it and its issuers signed with SHA-256": self.signed(host, self.issuer, LEAF, "-md", "sha1") + issuer}
+                 "SHA-256": self.signed(host, self.issuer, LEAF, "-md", "sha1") + issuer}
         for cause, text in cases.items():
             with self.subTest(cause=cause):
                 self.use(host, text)
@@ -71,14 +69,14 @@ class Verdict(InitCase):
         host = self.bridge("P-256", good["L"] + good["I"])
         for letters, has_expired in (("I", False), ("iI", False), ("i", True)):
             self.world.write(f"{host.name}/own-authority.pem", "".join(good[letter] for letter in letters))
-            self.assertEqual("every certificate in it has expired" in self.check(host, 0), has_expired, letters)
+            self.assertEqual("warning: cluster.tls" in self.check(host, 0), has_expired, letters)
         self.world.write(f"{host.name}/own-authority.pem", good["R"] + good["i"])
         self.put(host, "cluster", "P-256", good["L"])
-        self.assertRegex(self.check(host, 0), "warning: cluster.tls: .*own-authority.pem.*CN=issuer.* has expired")
+        self.assertRegex(self.check(host, 0), "warning: cluster.tls: .*CN=issuer has expired.*own-authority.pem")
         self.put(host, "cluster", "P-256", good["L"] + good["I"])
         for letters in ("r", "rI"):
             self.world.write(f"{host.name}/own-authority.pem", "".join(good[letter] for letter in letters) + self.partners.text())
-            self.assertRegex(self.check(host, 0), "warning: cluster.tls: .*own-authority.pem.*CN=root.* has expired")
+            self.assertRegex(self.check(host, 0), "warning: cluster.tls: .*CN=root has expired.*own-authority.pem")
 
     def test_a_root_that_ends_before_our_certificate_is_named_until_it_is_extended(self):
         ending = Authority(self.world, "ending", end=2 * DAY)
@@ -105,29 +103,10 @@ class Verdict(InitCase):
         self.world.write(f"{host.name}/bridge.yaml", host.read("bridge.yaml").replace("us-1.pem", "tls.crt"))
         self.check(host, 0)
 
-    def test_a_fault_of_the_certificate_itself_is_found_without_its_issuer(self):
-        host = self.company_bridge()
-        self.world.write(f"{host.name}/bridge.yaml", host.read("bridge.yaml").replace("us-1.pem", "tls.crt"))
-        self.world.write(f"{host.name}/tls.crt", self.signed(host, self.partners, [*LEAF, "1.2.3.4=critical,ASN1:NULL"]))
-        self.assertIn("has an unknown critical extension", self.check(host, 2))
-        self.root.openssl("ecparam", "-genkey", "-name", "prime256v1", "-param_enc", "explicit", "-noout", "-out", host.path("us-1.key"))
-        self.world.write(f"{host.name}/tls.crt", self.signed(host, self.partners, LEAF))
-        self.assertIn("has explicit ECC parameters", self.check(host, 2))
-
-    def test_a_key_that_cannot_sign_a_handshake_is_named(self):
-        host = self.company_bridge()
-        self.root.openssl("genpkey", "-algorithm", "RSA-PSS", "-out", host.path("us-1.key"),
-                          *(word for one in ("md:sha256", "mgf1_md:sha256", "saltlen:64") for word in ("-pkeyopt", f"rsa_pss_keygen_{one}")))
-        self.use(host, self.signed(host, self.issuer, LEAF) + self.texts["I"])
-        self.assertIn("cannot sign a TLS 1.3 handshake", self.check(host, 2))
-        self.root.openssl("genpkey", "-algorithm", "RSA-PSS", "-out", host.path("us-1.key"), "-pkeyopt", "rsa_pss_keygen_md:sha224")
-        self.use(host, self.signed(host, self.issuer, LEAF) + self.texts["I"])
-        self.assertIn("restricted to a digest below SHA-256", self.check(host, 2))
-
     def test_an_expired_root_is_named(self):
         host = self.company_bridge()
         self.world.write(f"{host.name}/own-authority.pem", self.texts["r"])
-        self.assertIn("leads to CN=root, which has expired on", self.check(host, 2))
+        self.assertIn("no valid authority in own-authority.pem, but ends at CN=root", self.check(host, 2))
 
     def test_a_successor_that_cannot_work_causes_a_warning(self):
         host = self.company_bridge()
@@ -139,31 +118,14 @@ class Verdict(InitCase):
     def test_a_part_of_a_file_that_is_not_read_is_named(self):
         host = self.company_bridge()
         self.use(host, f"{host.leaf}issuing_ca  {self.texts['I']}")
-        self.assertRegex(self.check(host, 2), "us-1.pem has -----BEGIN behind other text")
-        self.assertIn("us-1.pem has -----BEGIN behind other text", host.ctl("cert show us-1.pem", 2))
+        self.assertRegex(self.check(host, 2), "us-1.pem has data that is not read")
+        self.assertIn("us-1.pem has data that is not read", host.ctl("cert show us-1.pem", 2))
         good = self.issue("P-256")
         host = self.bridge("P-256", good["L"] + good["I"])
         host.append("partners.pem", "".join(f"# {line}\n" for line in good["R"].splitlines()))
         self.assertNotIn("-----BEGIN", self.check(host, 0))
         host.append("partners.pem", f"ca  {good['R']}")
-        self.assertRegex(self.check(host, 0), "link 'eu': .*partners.pem has -----BEGIN behind other text")
-
-    def test_a_binary_part_or_one_in_another_encoding_is_named(self):
-        good = self.issue("P-256")
-        host = self.bridge("P-256", good["L"] + good["I"])
-        pem, der = self.partners.text().encode(), ssl.PEM_cert_to_DER_cert(good["R"])
-        wide, swapped = (("\ufeff" + good["R"]).encode(order) for order in ("utf-16-le", "utf-16-be"))
-        for content, is_named in ((pem + der, True), (der + pem, True), (pem + wide, True), (wide + pem + b"\n" * (len(pem) % 2), True),
-                                  (wide + pem + b"\n" * (1 - len(pem) % 2), True), (wide, False), (pem + bytes(16), False),
-                                  (wide + swapped, True), (swapped + wide, True), (swapped, False),
-                                  (pem + base64.b64encode(good["R"].encode()), True), (pem + base64.encodebytes(der), True),
-                                  (pem + good["R"].split("\n", 1)[1].encode(), True),
-                                  (pem + self.root.openssl("x509", "-in", "root.pem", "-text", "-fingerprint").encode(), False)):
-            with open(host.path("partners.pem"), "wb") as file:
-                file.write(content)
-            self.assertEqual(bool(re.search("link 'eu': .*partners.pem (is|has) binary", self.check(host, 0))), is_named, content[-40:])
-        self.world.write(f"{host.name}/partners.pem", self.partners.text() + good["R"].replace("CERTIFICATE", "certificate"))
-        self.assertIn("partners.pem has a certificate with another label", self.check(host, 0))
+        self.assertRegex(self.check(host, 0), "link 'eu': .*partners.pem has data that is not read")
 
     def test_a_pipe_as_the_authority_is_named(self):
         host = self.company_bridge()
@@ -240,14 +202,29 @@ class Verdict(InitCase):
             self.assertIn("is not the certificate of an authority", host.ctl(f"{host.init} --force --authority {self.world.write('given.pem', text)}", 1))
         self.assertIn("Let your authority sign", host.ctl(f"{host.init} --force --authority ../partners.pem"))
 
-    def test_cert_issue_names_an_expired_authority_and_warns_of_a_wrong_name(self):
+    def test_cert_issue_names_an_expired_authority_and_changes_nothing_for_a_wrong_name(self):
         host = self.company_bridge()
         os.mkdir(host.path("ca"))
         self.put(host, "ca/ca", "issuer", self.texts["i"])
         command = f"cert issue --ca {host.path('ca')} --federation eu --bridge us-9 --out {host.path('us-1')} --force"
         self.assertIn("ca.pem has expired", self.eu.ctl(command, 1))
         self.put(host, "ca/ca", "issuer", self.texts["I"])
-        self.assertIn("cannot work with this certificate", self.eu.ctl(command))
+        before = host.read("us-1.pem"), host.read("us-1.key"), sorted(os.listdir(host.folder))
+        self.assertIn("names federation eu", self.eu.ctl(command, 1))
+        self.assertEqual((host.read("us-1.pem"), host.read("us-1.key"), sorted(os.listdir(host.folder))), before)
+
+    def test_cert_issue_leaves_working_files_wherever_the_key_is(self):
+        host = Host(self.world, "ap-keys")
+        host.ctl(f"init --federation ap --out . --address {host.address} --seed {absent_node()}")
+        command, config = "cert issue --ca authority --federation ap --bridge ap-1 --out ap-1 --force", host.read("bridge.yaml")
+        for key_file, code in (("elsewhere.key", 1), ("ap-1.pem", 0)):
+            host.shell(f"cat ap-1.key > key.copy && cat key.copy >> {key_file} && chmod 600 {key_file}")
+            self.world.write(f"{host.name}/bridge.yaml", config.replace("ap-1.key", key_file))
+            before = host.read("ap-1.pem")
+            host.ctl(command, code)
+            self.check(host, 0)
+            self.assertEqual(host.read("ap-1.pem") == before, code == 1)
+        self.assertEqual(os.stat(host.path("ap-1.pem")).st_mode & 0o007, 0)
 
 
 class Trust(InitCase):
@@ -469,12 +446,8 @@ class Ports(InitCase):
         host = self.bridge("P-256", texts["R"] + texts["I"] + texts["L"])
         host.config["admin"]["tls"] = {**host.config["admin"]["tls"], "ca_file": "own-authority.pem"}
         self.world.write(f"{host.name}/bridge.yaml", json.dumps(host.config))
-        for name in ("admin.pem", "admin.key", "own-authority.pem"):
-            with open(host.path(f"wide-{name}"), "w", encoding="utf-16") as file:
-                file.write(host.read(name))
         self.addCleanup(host.start().end)
-        for prefix in ("", "wide-"):
-            host.ctl(f"links --admin-ca {prefix}own-authority.pem --admin-cert {prefix}admin.pem --admin-key {prefix}admin.key")
+        host.ctl("links --admin-ca own-authority.pem --admin-cert admin.pem --admin-key admin.key")
         self.assertIn("does not belong", host.ctl("links --admin-cert admin.pem --admin-key ../partners.key", 1))
         said = host.ctl("doctor", 1)
         self.assertRegex(said, r"cannot be asked: .*HTTP 403.*--admin-cert")

@@ -87,12 +87,6 @@ class RevocationLists(PartnersCase):
         us.await_fact("certificate.renewed", link="^eu$")
         self.assertEqual(len(us.facts("certificate.renewed")), 1)
 
-    def test_a_key_in_der_is_refused_with_its_conversion(self):
-        for algorithm in ("ed25519", "rsa"):
-            self.root.openssl("genpkey", "-algorithm", algorithm, "-outform", "DER", "-out", "own.der")
-            self.us.config["links"][0] |= {"cert_file": "us-1.pem", "key_file": "own.der"}
-            self.assertIn("convert it: openssl pkey -inform DER", self.reload(self.us))
-
     def test_a_link_that_begins_to_share_a_damaged_list_trusts_nobody(self):
         self.us.kill()
         self.us = self.hub(self.link("eu"), self.link("ap"), tls={"ca_file": "eu-ca.pem", "crl_file": "eu-ca.crl"})
@@ -258,7 +252,7 @@ class RevocationLists(PartnersCase):
                 self.assertIn("eu-ca.crl", self.use(content))
                 self.assertFalse(self.admits())
         self.use(files["no BEGIN"])
-        self.assertIn("has a damaged list", self.world.ctl("cert", "show", self.world.path("eu-ca.crl")).stderr)
+        self.assertIn("eu-ca.crl has data that is not read", self.world.ctl("cert", "show", self.world.path("eu-ca.crl")).stderr)
 
     def test_a_list_with_a_damaged_bit_is_not_ignored_beside_a_good_one(self):
         def flip(text, part):
@@ -328,11 +322,11 @@ class RevocationLists(PartnersCase):
     def test_other_text_beside_the_lists_is_no_damage(self):
         one = self.root.make_list()
         authority = Path(self.world.path("eu-ca.pem")).read_text()
-        for name, content in {"words": f"-----Issuing CRL-----\n; -----BEGIN X509 CRL-----\n{'0f' * 32}\n{one}",
+        for name, content in {"words": f"-----Issuing CRL-----\n{'0f' * 32}\n{one}",
                               "a URL": f"Source: https://ca.example{'/CertEnroll' * 8}/root.crl\n{one}", "a certificate": authority + one,
                               "a comment": one + "".join("#" + line for line in one.splitlines(keepends=True)),
-                              "described": 2 * describe(one), "CR LF": 2 * one.replace("\n", "\r\n"), "padding": one + "\0\0",
-                              "byte order marks": 2 * one.encode("utf-8-sig"), "UTF-16": 2 * one.encode("utf-16"),
+                              "described": 2 * describe(one), "CR LF": 2 * one.replace("\n", "\r\n"),
+                              "byte order marks": 2 * one.encode("utf-8-sig"),
                               "DER first": der(one) + one.encode()}.items():
             with self.subTest(name):
                 self.assertNotIn("eu-ca.crl", self.use(content))

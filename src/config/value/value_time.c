@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * value_time.c - RFC 3339 date-times: 2026-12-01T08:00:00.5+01:00, or a date alone. Read strictly, with T and Z in
- * capitals, and computed on the calendar, so that no time zone of the host has a say.
+ * capitals, and computed in UTC, so that no time zone of the host has a say.
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <time.h>
 
 #include "base/ascii.h"
 #include "config/value/value.h"
 
 #define MINUTE_SECONDS 60
 #define HOUR_SECONDS   3600
-#define DAY_SECONDS    86400
 #define FRACTION_SIZE  9 /* digits: ns */
 
 /* As many digits as there are in `shape`, and its other characters as they are. */
@@ -37,45 +37,19 @@ digits(const char *text, size_t count)
     return sum;
 }
 
-static bool
-is_leap_year(int64_t year)
-{
-    return (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-}
-
-static int64_t
-month_days(int64_t year, int64_t month)
-{
-    static const int64_t days[] = { 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31 };
-    return month == 2 && is_leap_year(year) ? 29 : days[month - 1];
-}
-
-/* From 1970-01-01 to the first day of a year, which is not before. */
-static int64_t
-days_before_year(int64_t year)
-{
-    int64_t last = year - 1;
-    int64_t leap_days = (last / 4 - last / 100 + last / 400) - (1969 / 4 - 1969 / 100 + 1969 / 400);
-    return (year - 1970) * 365 + leap_days;
-}
-
 /* "2026-12-01", which has that shape, in seconds. */
 static enum value_result
 read_date(const char *text, int64_t *seconds)
 {
-    int64_t year = digits(&text[0], 4);
-    int64_t month = digits(&text[5], 2);
-    int64_t day = digits(&text[8], 2);
-    if (year < VALUE_YEAR_MIN || year > VALUE_YEAR_MAX || month < 1 || month > 12 || day < 1 ||
-        day > month_days(year, month)) {
-        return VALUE_BAD_DATE;
-    }
-    int64_t days = days_before_year(year) + day - 1;
-    for (int64_t before = 1; before < month; before++) {
-        days += month_days(year, before);
-    }
-    *seconds = days * DAY_SECONDS;
-    return VALUE_OK;
+    const int64_t year = digits(&text[0], 4);
+    const int month = (int)digits(&text[5], 2) - 1;
+    struct tm date = {
+        .tm_year = (int)year - 1900, .tm_mon = month, .tm_mday = (int)digits(&text[8], 2)
+    };
+    *seconds = timegm(&date);
+    /* timegm() moves a day that does not exist into another month. */
+    return year < VALUE_YEAR_MIN || year > VALUE_YEAR_MAX || date.tm_mon != month ? VALUE_BAD_DATE
+                                                                                  : VALUE_OK;
 }
 
 /* ".5", or nothing: in ns. *rest is behind it. */
@@ -167,7 +141,8 @@ value_read_time(const char *text, struct wall *time)
         return result;
     }
     int64_t seconds = date + clock;
-    if (seconds < 0 || seconds >= days_before_year(VALUE_YEAR_MAX + 1) * DAY_SECONDS) {
+    if (seconds < 0 ||
+        seconds >= timegm(&(struct tm){ .tm_year = VALUE_YEAR_MAX + 1 - 1900, .tm_mday = 1 })) {
         return VALUE_BAD_DATE;
     }
     *time = (struct wall){ .ns = seconds * (int64_t)SEC_NS + ns };
@@ -178,24 +153,12 @@ struct value_text
 value_write_time(struct wall time)
 {
     CHECK(time.ns >= 0);
-    int64_t seconds = time.ns / (int64_t)SEC_NS;
-    int64_t ns = time.ns % (int64_t)SEC_NS;
-    int64_t days = seconds / DAY_SECONDS;
-    int64_t clock = seconds % DAY_SECONDS;
-    int64_t year = 1970;
-    int64_t month = 1;
-    while (days_before_year(year + 1) <= days) {
-        year++;
-    }
-    days -= days_before_year(year);
-    while (days >= month_days(year, month)) {
-        days -= month_days(year, month);
-        month++;
-    }
+    const time_t seconds = time.ns / (int64_t)SEC_NS;
+    const int64_t ns = time.ns % (int64_t)SEC_NS;
+    struct tm date;
     struct value_text written;
-    int size = snprintf(written.text, sizeof(written.text),
-        "%04" PRId64 "-%02" PRId64 "-%02" PRId64 "T%02" PRId64 ":%02" PRId64 ":%02" PRId64, year,
-        month, days + 1, clock / HOUR_SECONDS, clock / MINUTE_SECONDS % 60, clock % 60);
+    CHECK(gmtime_r(&seconds, &date) != NULL);
+    int size = (int)strftime(written.text, sizeof(written.text), "%Y-%m-%dT%H:%M:%S", &date);
     if (ns > 0) {
         size +=
             snprintf(&written.text[size], sizeof(written.text) - (size_t)size, ".%09" PRId64, ns);

@@ -17,6 +17,7 @@
 #include "ctl/common/ctl_problems.h"
 #include "ctl/ctl_commands.h"
 #include "host/loop/log_sink.h"
+#include "host/system/whole_file.h"
 #include "host/tls/tls_identity.h"
 #include "host/tls/tls_issue.h"
 
@@ -134,6 +135,65 @@ make_uri(const struct cert *cert, char *uri, size_t size)
            strcmp(identity.bridge, cert->bridge) == 0;
 }
 
+/* Whether one pair of the configuration still belongs together after the replacement. */
+static bool
+keeps_pair(const struct tls_issue_files *files, const char *cert_file, const char *key_file,
+    struct reason *reason)
+{
+    const bool has_new_certificate = whole_file_is_same(cert_file, files->cert_file);
+    const bool has_new_key = ctl_problems_is_same_place(key_file, files->key_file) ||
+                             whole_file_is_same(key_file, files->cert_file);
+    if (has_new_certificate != has_new_key) {
+        reason_set(reason,
+            "%s and %s belong together, and only one would be replaced; issue under another --out, "
+            "and move both files",
+            cert_file, key_file);
+    }
+    return has_new_certificate == has_new_key;
+}
+
+static bool
+keeps_link_files(const struct config_bridge *config, const struct tls_issue_files *files,
+    const char *new_cert_file, const char *new_key_file, struct reason *reason)
+{
+    bool can_work = true;
+    for (size_t i = 0; can_work && i <= config->link_count; i++) {
+        const char *cert_file = i == 0 ? config->tls.cert_file : config->links[i - 1].cert_file;
+        const char *key_file = i == 0 ? config->tls.key_file : config->links[i - 1].key_file;
+        can_work = keeps_pair(files, cert_file, key_file, reason) &&
+                   (!whole_file_is_same(cert_file, files->cert_file) ||
+                       ctl_problems_check_certificate(config,
+                           (struct tls_verdict_bridge){ .destination = cert_file }, new_cert_file,
+                           new_key_file, reason));
+    }
+    return can_work;
+}
+
+/* tls_issue_files.may_replace. The owner is the name of the bridge's file, which need not exist. */
+static bool
+may_replace(const struct tls_issue_files *files, const char *new_cert_file,
+    const char *new_key_file, struct reason *reason)
+{
+    static struct yaml_errors errors;
+    struct reason cause;
+    yaml_errors_init(&errors);
+    struct config_bridge *config =
+        config_bridge_load(files->owner, CONFIG_LOAD_PARTLY, &yaml_process_environment, &errors);
+    const bool can_work =
+        config == NULL ||
+        (keeps_pair(files, config->cluster.tls.cert_file, config->cluster.tls.key_file, &cause) &&
+            keeps_pair(files, config->admin.tls.cert_file, config->admin.tls.key_file, &cause) &&
+            keeps_link_files(config, files, new_cert_file, new_key_file, &cause));
+    if (!can_work) {
+        reason_set(reason,
+            "nothing was changed, since the bridge of %s cannot work with this certificate: %s",
+            (const char *)files->owner, cause.text);
+    }
+    config_bridge_free(config);
+    yaml_errors_destroy(&errors);
+    return can_work;
+}
+
 static int
 issue(const struct cert *cert)
 {
@@ -176,7 +236,11 @@ issue(const struct cert *cert)
         .is_for_links = ctl_problems_is_shared_certificate(config_file, files[2].text),
         .now = log_sink_now().wall,
         .days = cert->days,
-        .files = { .cert_file = files[2].text, .key_file = files[3].text, .force = cert->force },
+        .files = { .cert_file = files[2].text,
+            .key_file = files[3].text,
+            .force = cert->force,
+            .may_replace = access(files[2].text, F_OK) == 0 ? may_replace : NULL,
+            .owner = config_file },
     };
     if (!tls_issue_create_certificate(&request, &reason)) {
         return ctl_fail(cert->ctl, "%s", reason.text);

@@ -61,19 +61,22 @@ base_name(const char *path)
 }
 
 bool
+ctl_problems_is_same_place(const char *own, const char *file)
+{
+    return own != NULL &&
+           (whole_file_is_same(own, file) || (whole_file_is_same(ctl_path_beside(own, ".").text,
+                                                  ctl_path_beside(file, ".").text) &&
+                                                 strcmp(base_name(own), base_name(file)) == 0));
+}
+
+bool
 ctl_problems_is_shared_certificate(const char *config_file, const char *file)
 {
     static struct yaml_errors errors;
     yaml_errors_init(&errors);
     struct config_bridge *config =
         config_bridge_load(config_file, CONFIG_LOAD_PARTLY, &yaml_process_environment, &errors);
-    const char *own = config == NULL ? NULL : config->tls.cert_file;
-    /* The file may have been removed, so its folder and its name are compared too. */
-    bool is_shared =
-        own != NULL &&
-        (whole_file_is_same(own, file) ||
-            (whole_file_is_same(ctl_path_beside(own, ".").text, ctl_path_beside(file, ".").text) &&
-                strcmp(base_name(own), base_name(file)) == 0));
+    bool is_shared = config != NULL && ctl_problems_is_same_place(config->tls.cert_file, file);
     config_bridge_free(config);
     yaml_errors_destroy(&errors);
     return is_shared;

@@ -39,6 +39,9 @@ void ctl_problems_add_cluster_name(json_t *problems, const struct config_bridge 
 /* Addresses to listen on that this host does not have. */
 void ctl_problems_add_addresses(json_t *problems, const struct config_bridge *config);
 
+/* Whether both name one file, also if that has been removed. `own` may be NULL. */
+bool ctl_problems_is_same_place(const char *own, const char *file);
+
 /* Whether `file` is the tls.cert_file of this configuration. */
 bool ctl_problems_is_shared_certificate(const char *config_file, const char *file);
 

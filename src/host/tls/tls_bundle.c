@@ -383,18 +383,7 @@ has_begun(const X509 *certificate, struct wall now)
     return tls_files_time(X509_get0_notBefore(certificate)).ns <= now.ns;
 }
 
-static bool
-has_begun_authority(const struct tls_bundle *bundle, struct wall now)
-{
-    for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
-        if (has_begun(sk_X509_value(bundle->authorities, i), now)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Begin `warning` with a note if no authority is valid, and one begins later. tls_bundle_inherit() may then keep the earlier ones trusted. */
+/* Begin `warning` with a note if no authority is valid, and one begins later. */
 static void
 warn_of_start(struct tls_bundle *bundle, const char *ca_file, struct wall now)
 {
@@ -408,12 +397,9 @@ warn_of_start(struct tls_bundle *bundle, const char *ca_file, struct wall now)
     /* A caller that ignores dates passes the time 0. */
     if (now.ns > 0 && first.ns > now.ns && first.ns != INT64_MAX) {
         const struct reason others = bundle->warning;
-        reason_set(&bundle->warning, "authority file %s has no valid authority before %s%s%s%s",
-            ca_file, tls_files_show_time(first, text),
-            has_begun_authority(bundle, now) ? ""
-                                             : "; until then a running bridge may trust that "
-                                               "file's earlier ones, but not after a restart",
-            others.text[0] == '\0' ? "" : "; ", others.text);
+        reason_set(&bundle->warning, "authority file %s has no valid authority before %s%s%s",
+            ca_file, tls_files_show_time(first, text), others.text[0] == '\0' ? "" : "; ",
+            others.text);
     }
 }
 
@@ -421,24 +407,58 @@ warn_of_start(struct tls_bundle *bundle, const char *ca_file, struct wall now)
 static void
 warn_of_format(struct tls_bundle *bundle, const char *ca_file)
 {
-    struct reason part = { "" };
-    tls_files_explain_format(ca_file, "a part of authority file", &part);
-    if (part.text[0] != '\0') {
+    struct reason part;
+    if (!tls_files_is_read_whole(ca_file, "authority file", &part)) {
         reason_add(
             &bundle->warning, "%s%s", bundle->warning.text[0] == '\0' ? "" : "; ", part.text);
     }
+}
+
+/* NULL: no memory. */
+static struct tls_bundle *
+create_bundle(void)
+{
+    struct tls_bundle *bundle = OPENSSL_zalloc(sizeof(*bundle));
+    if (bundle != NULL) {
+        bundle->refs = 1;
+        bundle->next_start.ns = INT64_MAX;
+    }
+    return bundle;
+}
+
+static void
+free_lists(struct tls_bundle *bundle)
+{
+    for (int i = 0; bundle->summaries != NULL && i < sk_X509_CRL_num(bundle->crls); i++) {
+        tls_crls_clear_summary(&bundle->summaries[i]);
+    }
+    OPENSSL_free(bundle->summaries);
+    sk_X509_CRL_pop_free(bundle->crls, X509_CRL_free);
+    bundle->summaries = NULL;
+    bundle->crls = NULL;
+}
+
+struct tls_bundle *
+tls_bundle_trust(STACK_OF(X509) * authorities)
+{
+    struct tls_bundle *bundle = create_bundle();
+    if (bundle == NULL) {
+        tls_files_free_certificates(authorities);
+        return NULL;
+    }
+    bundle->authorities = authorities;
+    build_store(bundle);
+    return bundle;
 }
 
 struct tls_bundle *
 tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
 {
     char text[32];
-    struct tls_bundle *bundle = OPENSSL_zalloc(sizeof(*bundle));
+    struct tls_bundle *bundle = create_bundle();
     if (bundle == NULL) {
         return NULL;
     }
-    bundle->refs = 1;
-    bundle->next_start.ns = INT64_MAX;
     if (ca_file != NULL) {
         bundle->authorities =
             tls_files_read_certificates(ca_file, "authority file", &bundle->fault);
@@ -446,11 +466,12 @@ tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
     bool has_failed = ca_file != NULL && bundle->authorities == NULL;
     bundle->cause = has_failed ? CONN_CAUSE_AUTHORITY_FILE : CONN_CAUSE_REVOCATION_LIST;
     if (!has_failed && crl_file != NULL) {
-        bundle->crls = tls_files_read_crls(crl_file, "revocation list", &bundle->fault);
+        (void)!tls_files_read_crls(crl_file, &bundle->crls, &bundle->fault);
     }
     if (bundle->crls != NULL && !prepare_lists(bundle)) {
         bundle->cause = CONN_CAUSE_NO_MEMORY;
         reason_set(&bundle->fault, "out of memory for revocation lists");
+        free_lists(bundle);
     }
     if (bundle->fault.text[0] != '\0') {
         return bundle;
@@ -490,17 +511,16 @@ tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
 
 struct tls_bundle *
 tls_bundle_join(const struct tls_bundle *authorities, const struct tls_bundle *lists,
-    const char *ca_file, const char *crl_file, struct wall now)
+    const struct tls_bundle *refused, const char *ca_file, const char *crl_file, struct wall now)
 {
-    struct tls_bundle *bundle = OPENSSL_zalloc(sizeof(*bundle));
+    struct tls_bundle *bundle = create_bundle();
     if (bundle == NULL) {
         return NULL;
     }
-    bundle->refs = 1;
-    bundle->next_start.ns = INT64_MAX;
-    bundle->authorities = X509_chain_up_ref(authorities->authorities);
+    bundle->authorities = authorities == NULL ? NULL : X509_chain_up_ref(authorities->authorities);
     bundle->openssl_check_crl = lists->openssl_check_crl;
-    if (bundle->authorities != NULL && tls_crls_copy(bundle, lists)) {
+    if ((authorities == NULL || bundle->authorities != NULL) && tls_crls_copy(bundle, lists) &&
+        tls_crls_copy(bundle, refused)) {
         for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
             (void)find_signing_key(bundle, i);
         }
@@ -531,11 +551,7 @@ tls_bundle_unref(struct tls_bundle *bundle)
     }
     X509_STORE_free(bundle->store);
     tls_files_free_certificates(bundle->authorities);
-    for (int i = 0; bundle->summaries != NULL && i < sk_X509_CRL_num(bundle->crls); i++) {
-        tls_crls_clear_summary(&bundle->summaries[i]);
-    }
-    OPENSSL_free(bundle->summaries);
-    sk_X509_CRL_pop_free(bundle->crls, X509_CRL_free);
+    free_lists(bundle);
     OPENSSL_free(bundle);
 }
 
@@ -598,11 +614,10 @@ tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous,
     if (bundle->next_start.ns == INT64_MAX) {
         return;
     }
-    bool awaits_all = bundle->authorities != NULL && !has_begun_authority(bundle, now);
     bool changed = false;
     for (int i = 0; i < sk_X509_num(previous->authorities); i++) {
         X509 *authority = sk_X509_value(previous->authorities, i);
-        changed |= (awaits_all || awaits_copy(bundle, authority, now)) &&
+        changed |= awaits_copy(bundle, authority, now) &&
                    tls_chain_is_valid_in(authority, previous->authorities, now) &&
                    X509_add_cert(bundle->authorities, authority,
                        X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP) == 1;

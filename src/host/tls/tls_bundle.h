@@ -48,9 +48,16 @@ struct tls_bundle {
 MUST_CHECK struct tls_bundle *tls_bundle_read(
     const char *ca_file, const char *crl_file, struct wall now);
 
-/* A bundle with the authorities of one and the lists of another, which came from these files. Both have a store. NULL: no memory. */
+/* A bundle without lists, which takes over `authorities`. NULL: no memory. */
+MUST_CHECK struct tls_bundle *tls_bundle_trust(STACK_OF(X509) * authorities);
+
+/*
+ * A bundle with the authorities of one and the lists of another, which came from these files. Both have a store; `authorities` is NULL for siblings.
+ * It also gets what could be read of the lists of `refused`, so that a fault elsewhere in their file delays no revocation. NULL: no memory.
+ */
 MUST_CHECK struct tls_bundle *tls_bundle_join(const struct tls_bundle *authorities,
-    const struct tls_bundle *lists, const char *ca_file, const char *crl_file, struct wall now);
+    const struct tls_bundle *lists, const struct tls_bundle *refused, const char *ca_file,
+    const char *crl_file, struct wall now);
 
 struct tls_bundle *tls_bundle_ref(struct tls_bundle *bundle);
 /* NULL is allowed. */

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include <openssl/err.h>
-#include <openssl/objects.h>
 
 #include "host/tls/tls_issue.h"
 
@@ -289,7 +288,7 @@ tls_chain_read(struct tls_chain *chain, const struct tls_chain_files *files, str
         reason_set(reason,
             "key file %s does not belong to %s %s; use the two files that were made together",
             files->key_file, files->is_authority ? "authority" : "certificate", files->cert_file);
-        tls_files_explain_format(
+        (void)!tls_files_is_read_whole(
             files->cert_file, files->is_authority ? "authority file" : "certificate", reason);
     }
     ERR_clear_error();
@@ -306,120 +305,16 @@ tls_chain_destroy(struct tls_chain *chain)
 
 /* ---- Use in TLS ---- */
 
-/* RFC 8446, 4.2.3. OpenSSL loads other keys too, and then every handshake fails. */
-static bool
-has_tls_signature_scheme(const EVP_PKEY *key)
+int
+tls_chain_count_for_links(const struct tls_chain *chain)
 {
-    char curve[64] = "";
-    if (EVP_PKEY_is_a(key, "EC") != 1) {
-        return EVP_PKEY_is_a(key, "DSA") != 1;
-    }
-    (void)EVP_PKEY_get_group_name(key, curve, sizeof(curve), NULL);
-    int id = OBJ_sn2nid(curve);
-    /* RFC 8734 adds these curves. */
-    bool is_brainpool =
-        id == NID_brainpoolP256r1 || id == NID_brainpoolP384r1 || id == NID_brainpoolP512r1;
-    return id == NID_X9_62_prime256v1 || id == NID_secp384r1 || id == NID_secp521r1 ||
-           (is_brainpool && OPENSSL_VERSION_PREREQ(3, 2));
+    bool has_only_root =
+        chain->useful_count == 2 && X509_self_signed(sk_X509_value(chain->certificates, 1), 0) == 1;
+    return has_only_root ? 1 : chain->useful_count;
 }
 
-/*
- * A host's OpenSSL configuration may forbid a signature scheme, and a key's parameters may rule it out. Only a handshake shows
- * that, so one is begun in memory. Returns OpenSSL's reason code; 0: no error.
- */
-static int
-try_handshake(const struct tls_chain *chain)
-{
-    BIO *ends[2] = { NULL, NULL };
-    SSL_CTX *context = SSL_CTX_new(TLS_method());
-    bool is_ready = context != NULL &&
-                    SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
-                    SSL_CTX_use_cert_and_key(context, chain->leaf, chain->key, NULL, 1) == 1;
-    /* The group is not in question, and a host may prefer one that is far slower. */
-    is_ready = is_ready && SSL_CTX_set1_groups(context, (int[]){ NID_X9_62_prime256v1 }, 1) == 1;
-    SSL *client = is_ready ? SSL_new(context) : NULL;
-    SSL *server = is_ready ? SSL_new(context) : NULL;
-    int error = 0;
-    if (client != NULL && server != NULL && BIO_new_bio_pair(&ends[0], 0, &ends[1], 0) == 1) {
-        SSL_set_bio(client, ends[0], ends[0]);
-        SSL_set_bio(server, ends[1], ends[1]);
-        (void)SSL_connect(client);
-        ERR_clear_error();
-        (void)SSL_accept(server);
-        error = ERR_GET_REASON(ERR_peek_last_error());
-    }
-    SSL_free(client);
-    SSL_free(server);
-    SSL_CTX_free(context);
-    ERR_clear_error();
-    return error;
-}
-
-bool
-tls_chain_check_leaf(const struct tls_chain *chain, struct reason *reason)
-{
-    const char *path = chain->files.cert_file;
-    const EVP_PKEY *key = X509_get0_pubkey(chain->leaf);
-    int error = chain->key == NULL ? 0 : try_handshake(chain);
-    if (!has_tls_signature_scheme(key)) {
-        reason_set(reason,
-            "certificate %s has a key type that TLS 1.3 does not allow; use RSA, P-256, P-384, "
-            "P-521, Ed25519 or Ed448",
-            path);
-    } else if (EVP_PKEY_get_security_bits(key) < TLS_SECURITY_BITS_MIN) {
-        reason_set(reason,
-            "certificate %s has a key of %d bits, which is too short; RSA needs 2048", path,
-            EVP_PKEY_get_bits(key));
-    } else if ((X509_get_extension_flags(chain->leaf) & EXFLAG_INVALID) != 0) {
-        reason_set(reason,
-            "certificate %s has an extension twice, or one that cannot be read; issue it anew",
-            path);
-    } else if (error == SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM &&
-               EVP_PKEY_is_a(key, "RSA-PSS") == 1) {
-        reason_set(reason,
-            "certificate %s has an RSA-PSS key that is restricted to a digest below SHA-256, or "
-            "that the OpenSSL configuration of this host forbids (SignatureAlgorithms); use "
-            "another key",
-            path);
-    } else if (error == SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM) {
-        reason_set(reason,
-            "certificate %s has a key of the type %s, which the OpenSSL configuration of this host "
-            "forbids (SignatureAlgorithms); use another type",
-            path, EVP_PKEY_get0_type_name(key));
-    } else if (error == ERR_R_EVP_LIB) {
-        reason_set(reason,
-            "certificate %s has a key that cannot sign a TLS 1.3 handshake, as an RSA-PSS key "
-            "that demands a longer salt than its digest; use another key",
-            path);
-    } else {
-        return true;
-    }
-    ERR_clear_error();
-    return false;
-}
-
-bool
-tls_chain_check_for_links(const struct tls_chain *chain, struct wall now, struct reason *reason)
-{
-    const char *path = chain->files.cert_file;
-    if ((validity_of(chain->leaf, now) == VALID_NO_MORE &&
-            !tls_files_judge_dates(chain->leaf, path, now, reason)) ||
-        !tls_chain_check_leaf(chain, reason)) {
-        return false;
-    }
-    if (X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_SERVER, 0) != 1 ||
-        X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_CLIENT, 0) != 1) {
-        bool may_sign = (X509_get_key_usage(chain->leaf) & KU_DIGITAL_SIGNATURE) != 0;
-        reason_set(reason, "certificate %s may not be used for both ends of TLS; issue it with %s",
-            path,
-            may_sign ? "extendedKeyUsage serverAuth and clientAuth, and without nsCertType"
-                     : "keyUsage digitalSignature");
-        return false;
-    }
-    return true;
-}
-
-STACK_OF(X509) * tls_chain_issuers_to_send(const struct tls_chain *chain, int count)
+/* The first `count` certificates without the leaf, and with roots last: a peer follows the first issuer that fits, and a root would hide its cross-signed version. NULL: no memory. */
+static STACK_OF(X509) * issuers_to_send(const struct tls_chain *chain, int count)
 {
     STACK_OF(X509) *issuers = sk_X509_new_reserve(NULL, count);
     for (int takes_roots = 0; takes_roots <= 1; takes_roots++) {
@@ -448,21 +343,13 @@ tls_chain_use(const struct tls_chain *chain, int count, SSL_CTX *context, struct
             chain->files.cert_file, size, TLS_CHAIN_SIZE_MAX);
         return false;
     }
-    STACK_OF(X509) *issuers = tls_chain_issuers_to_send(chain, count);
+    STACK_OF(X509) *issuers = issuers_to_send(chain, count);
     bool done = issuers != NULL &&
                 SSL_CTX_use_cert_and_key(context, chain->leaf, chain->key, issuers, 1) == 1;
     if (!done) {
-        unsigned long error = ERR_peek_last_error();
-        const char *text = ERR_reason_error_string(error);
-        reason_set(reason, "certificate %s is not usable: %s", chain->files.cert_file,
-            text == NULL ? "out of memory" : text);
-        if (ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) == SSL_R_CA_MD_TOO_WEAK) {
-            reason_add(reason, "; have it and its issuers signed with SHA-256 or stronger");
-        } else if (ERR_GET_LIB(error) == ERR_LIB_SSL &&
-                   ERR_GET_REASON(error) == SSL_R_CA_KEY_TOO_SMALL) {
-            reason_add(reason, "; each of its issuers needs a key as strong as RSA of 2048 bits");
-        }
-        ERR_clear_error();
+        const char *text = ERR_reason_error_string(ERR_peek_last_error());
+        reason_set(reason, "certificate %s is not usable (%s); " TLS_CHAIN_STRENGTH,
+            chain->files.cert_file, text == NULL ? "out of memory" : text);
     }
     sk_X509_free(issuers); /* the certificates belong to the chain */
     return done;

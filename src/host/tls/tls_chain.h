@@ -11,6 +11,8 @@
 
 /* As OpenSSL's security level 2, by which a link verifies its peer. */
 #define TLS_SECURITY_BITS_MIN 112
+#define TLS_CHAIN_STRENGTH                                                                         \
+    "keys need the strength of RSA with 2048 bits, and signatures that of SHA-256"
 
 struct tls_chain_files {
     const char *cert_file;
@@ -41,20 +43,10 @@ MUST_CHECK bool tls_chain_read(struct tls_chain *chain, const struct tls_chain_f
 
 void tls_chain_destroy(struct tls_chain *chain);
 
-/* Whether TLS 1.3 on this host can use the leaf's key, and its extensions can be read. Dates are not checked. false: *reason says why. */
-MUST_CHECK bool tls_chain_check_leaf(const struct tls_chain *chain, struct reason *reason);
+/* How many certificates a link sends. A root that follows the leaf is there for tls_sibling.c; partners have no use for it. */
+int tls_chain_count_for_links(const struct tls_chain *chain);
 
-/* The same, and the leaf has not expired and may be used at both ends of a link. One that is not valid yet passes. */
-MUST_CHECK bool tls_chain_check_for_links(
-    const struct tls_chain *chain, struct wall now, struct reason *reason);
-
-/*
- * The first `count` certificates without the leaf, and with roots last: a peer follows the first issuer that fits, and a root
- * would hide its cross-signed version. Free the list with sk_X509_free(). NULL: no memory.
- */
-MUST_CHECK STACK_OF(X509) * tls_chain_issuers_to_send(const struct tls_chain *chain, int count);
-
-/* Make the leaf and the key those of `context`, which then sends the first `count` certificates. false: *reason says why. */
+/* Make the leaf and the key those of `context`, which then sends the first `count` certificates. false: *reason and OpenSSL's queue say why. */
 MUST_CHECK bool tls_chain_use(
     const struct tls_chain *chain, int count, SSL_CTX *context, struct reason *reason);
 

@@ -222,28 +222,6 @@ add_stand_in(struct tls_bundle *bundle, const struct tls_bundle *previous, int i
     return true;
 }
 
-bool
-tls_crls_copy(struct tls_bundle *bundle, const struct tls_bundle *from)
-{
-    bundle->crls = sk_X509_CRL_new_null();
-    for (int i = 0; bundle->crls != NULL && i < sk_X509_CRL_num(from->crls); i++) {
-        if (!add_stand_in(bundle, from, i)) {
-            return false;
-        }
-        bundle->summaries[i].is_stand_in = from->summaries[i].is_stand_in;
-    }
-    return bundle->crls != NULL;
-}
-
-static void
-remove_list(struct tls_bundle *bundle, int index)
-{
-    X509_CRL_free(sk_X509_CRL_delete(bundle->crls, index));
-    tls_crls_clear_summary(&bundle->summaries[index]);
-    memmove(&bundle->summaries[index], &bundle->summaries[index + 1],
-        (size_t)(sk_X509_CRL_num(bundle->crls) - index) * sizeof(*bundle->summaries));
-}
-
 static bool
 has_list(const struct tls_bundle *bundle, const struct tls_item *list)
 {
@@ -253,6 +231,23 @@ has_list(const struct tls_bundle *bundle, const struct tls_item *list)
         }
     }
     return false;
+}
+
+bool
+tls_crls_copy(struct tls_bundle *bundle, const struct tls_bundle *from)
+{
+    bundle->crls = bundle->crls != NULL ? bundle->crls : sk_X509_CRL_new_null();
+    for (int i = 0; bundle->crls != NULL && i < sk_X509_CRL_num(from->crls); i++) {
+        if (has_list(bundle, &from->summaries[i].item)) {
+            continue;
+        }
+        if (!add_stand_in(bundle, from, i)) {
+            return false;
+        }
+        bundle->summaries[sk_X509_CRL_num(bundle->crls) - 1].is_stand_in =
+            from->summaries[i].is_stand_in;
+    }
+    return bundle->crls != NULL;
 }
 
 /*
@@ -281,37 +276,6 @@ must_stand_in(
     return is_needed && item->start.ns <= now.ns && !has_list(bundle, item);
 }
 
-/* Whether `previous` has a list of the issuer of the list at `index` that has not begun. Such a list revokes already. */
-static bool
-had_future_list(
-    const struct tls_bundle *bundle, int index, const struct tls_bundle *previous, struct wall now)
-{
-    for (int old = 0; old < sk_X509_CRL_num(previous->crls); old++) {
-        if (previous->summaries[old].item.start.ns > now.ns &&
-            are_of_one_issuer(bundle, index, previous, old)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Whether the list at `index` is awaited, and its issuer has stand-ins but no valid list in the file. */
-static bool
-is_replaced_by_stand_ins(const struct tls_bundle *bundle, int index, struct wall now)
-{
-    bool has_stand_in = false;
-    for (int i = 0; bundle->summaries[index].is_awaited && i < sk_X509_CRL_num(bundle->crls); i++) {
-        const struct tls_crl_summary *summary = &bundle->summaries[i];
-        if (are_of_one_issuer(bundle, index, bundle, i)) {
-            if (!summary->is_stand_in && is_valid(&summary->item, now)) {
-                return false;
-            }
-            has_stand_in = has_stand_in || summary->is_stand_in;
-        }
-    }
-    return has_stand_in;
-}
-
 bool
 tls_crls_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now)
 {
@@ -322,12 +286,6 @@ tls_crls_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous, s
     }
     for (int old = 0; old < sk_X509_CRL_num(previous->crls); old++) {
         changed |= must_stand_in(bundle, previous, old, now) && add_stand_in(bundle, previous, old);
-    }
-    for (int i = count - 1; i >= 0; i--) {
-        if (is_replaced_by_stand_ins(bundle, i, now) &&
-            !had_future_list(bundle, i, previous, now)) {
-            remove_list(bundle, i);
-        }
     }
     return changed;
 }

@@ -46,7 +46,7 @@ void tls_crls_inherit_refusals(
 /* Whether the list has an entry for the certificate with another reason than removeFromCRL. Its signature is not checked. */
 bool tls_crls_revokes(X509_CRL *crl, X509 *certificate);
 
-/* Give a bundle without lists those of `from`. false: no memory. */
+/* Give a bundle the lists of `from` that it lacks. false: no memory. */
 MUST_CHECK bool tls_crls_copy(struct tls_bundle *bundle, const struct tls_bundle *from);
 
 #endif

@@ -218,7 +218,7 @@ is_new_root(STACK_OF(X509) * list, int index, struct wall now)
 void
 tls_export_explain_format(const char *ca_file, struct reason *reason)
 {
-    tls_files_explain_format(ca_file, "authority file", reason);
+    tls_files_free_certificates(tls_files_read_certificates(ca_file, "authority file", reason));
 }
 
 size_t
@@ -283,26 +283,14 @@ tls_export_peer(const struct ssl_st *session, struct buf *out)
 bool
 tls_export_trusts_peer(struct span authority, struct span peer)
 {
-    STACK_OF(X509) *trusted = parse_far(authority);
+    struct tls_expiries expiries = { 0 };
+    struct tls_bundle *bundle = tls_bundle_trust(parse_far(authority));
     STACK_OF(X509) *sent = tls_files_parse_certificates(peer);
-    STACK_OF(X509) *ordered = tls_chain_order_for(sent, trusted);
-    X509_STORE *store = X509_STORE_new();
-    X509_STORE_CTX *check = X509_STORE_CTX_new();
-    bool is_trusted = trusted != NULL && sent != NULL && ordered != NULL && store != NULL &&
-                      check != NULL && tls_files_trust(store, trusted) &&
-                      X509_STORE_CTX_init(check, store, sk_X509_value(sent, 0), ordered) == 1 &&
-                      X509_STORE_CTX_set_default(check, "ssl_server") == 1;
-    if (is_trusted) {
-        X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
-        X509_STORE_CTX_set_depth(check, TLS_CHAIN_DEPTH_MAX);
-        is_trusted = X509_verify_cert(check) == 1;
-    }
-    X509_STORE_CTX_free(check);
-    X509_STORE_free(store);
-    sk_X509_free(ordered);
+    const struct tls_presented presented = { .certificate = sk_X509_value(sent, 0), .chain = sent };
+    const bool is_trusted =
+        sent != NULL && tls_bundle_verify(bundle, &presented, NULL, &expiries) == X509_V_OK;
     tls_files_free_certificates(sent);
-    tls_files_free_certificates(trusted);
-    ERR_clear_error();
+    tls_bundle_unref(bundle);
     return is_trusted;
 }
 

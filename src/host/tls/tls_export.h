@@ -42,7 +42,7 @@ bool tls_export_is_ambiguous(const struct tls_export *own);
 /* How many valid authorities with different keys in `ca_file` have no valid issuer there. 0 also if it cannot be read. */
 size_t tls_export_count_roots(const char *ca_file, struct wall now);
 
-/* If an authority's file is in DER or PKCS #7, set *reason to the command that converts it. Otherwise *reason stays. */
+/* If an authority's file has no certificate in PEM, set *reason to the commands that convert other forms. Otherwise *reason stays. */
 void tls_export_explain_format(const char *ca_file, struct reason *reason);
 
 /* The highest certificate of an exported authority. false: the text has none. */

@@ -13,13 +13,9 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <openssl/pkcs12.h>
 
-#include "base/ascii.h"
 #include "base/buf.h"
-#include "base/decode.h"
 #include "host/system/whole_file.h"
-#include "host/tls/tls_crl_text.h"
 
 static void
 say_unreadable(const char *path, const char *what, int error, struct reason *reason)
@@ -41,62 +37,6 @@ destroy_secret(struct buf *content)
     buf_destroy(content);
 }
 
-/* A SEQUENCE with a long length. No UTF-8 text begins so. */
-static bool
-is_der(struct span content)
-{
-    return content.size > 1 && content.data[0] == 0x30 && (content.data[1] & 0xf8) == 0x80;
-}
-
-#define DASHES SPAN("-----")
-
-/* LF, CR LF, or CR alone. */
-static size_t
-line_end_size(struct span text)
-{
-    bool is_one = text.size > 0 && (text.data[0] == '\n' || text.data[0] == '\r');
-    return span_starts_with(text, SPAN("\r\n")) ? 2 : is_one;
-}
-
-/* Up to the line end, or to the end of a boundary that has something behind it. */
-static size_t
-line_size(struct span text)
-{
-    size_t size = span_find(span_part(text, 0, span_find(text, '\n')), '\r');
-    bool is_boundary =
-        span_starts_with(text, SPAN("-----BEGIN ")) || span_starts_with(text, SPAN("-----END "));
-    for (size_t at = DASHES.size; is_boundary && at + DASHES.size <= size; at++) {
-        if (span_starts_with(span_after(text, at), DASHES)) {
-            return at + DASHES.size;
-        }
-    }
-    return size;
-}
-
-/*
- * Append `text` to `tidy`: lines without indentation, and each "-----BEGIN X-----" and "-----END X-----" on a line of its
- * own. A boundary behind other words stays there: it is a comment. Nothing else changes.
- *
- * OpenSSL looks for "-----BEGIN" at the start of a line and passes over all else without a word. So an indented
- * certificate, or one that was appended to a file without a line end, would be missing, and nobody would be told.
- */
-static void
-tidy_pem(struct span text, struct buf *tidy)
-{
-    while (text.size > 0) {
-        /* Files that were joined have a byte order mark in the middle. */
-        text = span_starts_with(text, SPAN("\xef\xbb\xbf")) ? span_after(text, 3) : text;
-        while (text.size > 0 && ascii_is_blank(text.data[0])) {
-            text = span_after(text, 1);
-        }
-        size_t size = line_size(text);
-        buf_add(tidy, span_part(text, 0, size));
-        buf_add_u8(tidy, '\n');
-        text = span_after(text, size);
-        text = span_after(text, line_end_size(text));
-    }
-}
-
 struct source {
     const char *path;
     const char *what;
@@ -104,187 +44,67 @@ struct source {
     bool waits_for_pipe;
 };
 
-/* The text of a PEM file, tidied, or DER as it is. `pem` is initialised here, and destroyed by the caller in any case. */
+/* `content` is initialised here, and destroyed by the caller in any case. */
 static bool
-read_source(const struct source *source, struct mem *mem, struct buf *pem, struct reason *reason)
+read_source(
+    const struct source *source, struct mem *mem, struct buf *content, struct reason *reason)
 {
-    const char *path = source->path;
-    const char *what = source->what;
-    size_t size_max = source->size_max;
-    struct buf content;
-    struct buf decoded;
-    mem_init(mem, 8 * size_max);
-    buf_init(&content, mem, size_max);
-    buf_init(pem, mem, 2 * size_max);
-    bool done = source->waits_for_pipe ? whole_file_read(path, &content)
-                                       : whole_file_read_watched(path, &content);
+    mem_init(mem, 4 * source->size_max);
+    buf_init(content, mem, source->size_max);
+    bool done = source->waits_for_pipe ? whole_file_read(source->path, content)
+                                       : whole_file_read_watched(source->path, content);
     if (!done && errno == EFBIG) {
-        reason_set(reason, "%s %s is larger than %zu MiB; is it the right file?", what, path,
-            size_max / 1024 / 1024);
+        reason_set(reason, "%s %s is larger than %zu MiB; is it the right file?", source->what,
+            source->path, source->size_max / 1024 / 1024);
     } else if (!done) {
-        say_unreadable(path, what, errno, reason);
-    } else if (is_der(buf_span(&content))) {
-        buf_add(pem, buf_span(&content));
-    } else {
-        buf_init(&decoded, mem, DECODED_SIZE_MAX(content.size));
-        tidy_pem(decode_text(buf_span(&content), &decoded), pem);
-        destroy_secret(&decoded);
+        say_unreadable(source->path, source->what, errno, reason);
     }
-    destroy_secret(&content);
     return done;
 }
 
-static bool
-read_file(const char *path, const char *what, size_t size_max, struct mem *mem, struct buf *pem,
-    struct reason *reason)
-{
-    const struct source source = { .path = path, .what = what, .size_max = size_max };
-    return read_source(&source, mem, pem, reason);
-}
-
-/* ---- Formats that are not read ---- */
-
-#define INLINE_BOUNDARY                                                                            \
-    "has -----BEGIN behind other text, as in a table or JSON, so that part is not read; save "     \
-    "only the PEM text, with each -----BEGIN at the start of a line"
-
-/* Whether a line of tidied text has "-----BEGIN" behind other words. A line that begins with '#' is a comment. */
-static bool
-has_inline_boundary(struct span text)
-{
-    while (text.size > 0) {
-        struct span line = span_part(text, 0, span_find(text, '\n'));
-        for (size_t at = 1; at < line.size && line.data[0] != '#'; at++) {
-            if (span_starts_with(span_after(line, at), SPAN("-----BEGIN "))) {
-                return true;
-            }
-        }
-        text = span_after(text, line.size + (line.size < text.size));
-    }
-    return false;
-}
-
-static bool
-is_pkcs7(struct span der)
-{
-    const unsigned char *at = der.data;
-    PKCS7 *parsed = d2i_PKCS7(NULL, &at, (long)der.size);
-    bool is_parsed = parsed != NULL;
-    PKCS7_free(parsed);
-    return is_parsed;
-}
-
-static bool
-is_pkcs12(struct span der)
-{
-    const unsigned char *at = der.data;
-    PKCS12 *parsed = is_der(der) ? d2i_PKCS12(NULL, &at, (long)der.size) : NULL;
-    bool is_parsed = parsed != NULL;
-    PKCS12_free(parsed);
-    ERR_clear_error();
-    return is_parsed;
-}
-
-static bool
-is_certificate(struct span der)
-{
-    const unsigned char *at = der.data;
-    X509 *parsed = d2i_X509(NULL, &at, (long)der.size);
-    bool is_parsed = parsed != NULL;
-    X509_free(parsed);
-    return is_parsed;
-}
-
-/* The problem of the first PEM part that has certificates in another format. NULL: there is none. */
-static const char *
-find_other_format(struct span text)
-{
-    const char *problem = NULL;
-    char *label = NULL;
-    char *header = NULL;
-    unsigned char *data = NULL;
-    long size = 0;
-    BIO *pem = BIO_new_mem_buf(text.data, (int)text.size);
-    while (
-        pem != NULL && problem == NULL && PEM_read_bio(pem, &label, &header, &data, &size) == 1) {
-        if (strcmp(label, PEM_STRING_X509_TRUSTED) == 0) {
-            problem = "has a TRUSTED CERTIFICATE, with OpenSSL's trust settings; convert it: "
-                      "openssl crl2pkcs7 -nocrl -certfile FILE | openssl pkcs7 -print_certs";
-        } else if (is_pkcs7(span_from(data, (size_t)size))) {
-            problem = "is PKCS #7; convert it: openssl pkcs7 -print_certs -in FILE";
-        } else if (strcmp(label, PEM_STRING_X509) != 0 && strcmp(label, PEM_STRING_X509_OLD) != 0 &&
-                   is_certificate(span_from(data, (size_t)size))) {
-            problem = "has a certificate with another label than CERTIFICATE; correct its "
-                      "-----BEGIN and -----END lines";
-        }
-        OPENSSL_free(label);
-        OPENSSL_free(header);
-        OPENSSL_clear_free(data, (size_t)size);
-    }
-    BIO_free(pem);
-    return problem;
-}
-
-/* Without the NULs and line ends at its end. */
-static struct span
-without_padding(struct span text)
-{
-    while (
-        text.size > 0 && (text.data[text.size - 1] == '\0' || text.data[text.size - 1] == '\n')) {
-        text.size--;
-    }
-    return text;
-}
-
-static bool
-has_label(struct span content, const char *label)
-{
-    char end[32];
-    int size = snprintf(end, sizeof(end), " %s-----", label);
-    return content.size > 0 && memmem(content.data, content.size, end, (size_t)size) != NULL;
-}
-
-static void
-explain_format(struct span content, const char *path, const char *what, struct reason *reason)
-{
-    const char *problem = NULL;
-    if (!is_der(content)) {
-        problem = has_inline_boundary(content) ? INLINE_BOUNDARY : find_other_format(content);
-        if (problem == NULL && has_label(content, "X509 CRL") &&
-            !has_label(content, "CERTIFICATE")) {
-            problem = TLS_FILES_ONLY_LISTS;
-        }
-        if (problem == NULL && tls_crl_text_has_stray_data(without_padding(content))) {
-            problem = "has binary or encoded data outside whole PEM parts; each part must be in "
-                      "one encoding, from its -----BEGIN line to its -----END line";
-        }
-    } else if (is_pkcs7(content)) {
-        problem = "is PKCS #7; convert it: openssl pkcs7 -print_certs -inform DER -in FILE";
-    } else if (is_pkcs12(content)) {
-        problem = "is PKCS #12; convert it: openssl pkcs12 -nokeys -in FILE";
-    } else {
-        problem = "is binary, not PEM; if it is a certificate in DER, convert it: openssl x509 "
-                  "-inform DER -in FILE";
-    }
-    if (problem != NULL) {
-        reason_set(reason, "%s %s %s", what, path, problem);
-    }
-    ERR_clear_error();
-}
-
-void
-tls_files_explain_format(const char *path, const char *what, struct reason *reason)
+bool
+tls_files_read(
+    const char *path, const char *what, size_t size_max, struct tls_pem *pem, struct reason *reason)
 {
     struct mem mem;
-    struct buf pem;
-    struct reason ignored;
-    if (read_file(path, what, TLS_FILES_SIZE_MAX, &mem, &pem, &ignored)) {
-        explain_format(buf_span(&pem), path, what, reason);
-    }
-    destroy_secret(&pem);
+    struct buf content;
+    const bool is_read =
+        read_source(&(struct source){ path, what, size_max, false }, &mem, &content, reason);
+    *pem = tls_pem_parse(is_read ? buf_span(&content) : SPAN_NONE);
+    destroy_secret(&content);
+    return is_read;
 }
 
-/* ---- Certificates, lists and keys ---- */
+/* The usual other forms, each with its conversion. */
+#define FROM_UTF_16 "UTF-16: iconv -f UTF-16 -t UTF-8 FILE"
+#define FROM_OTHER_FORMS                                                                           \
+    "Convert DER: openssl x509 -inform DER -in FILE; PKCS #7: openssl pkcs7 -print_certs -in "     \
+    "FILE; "                                                                                       \
+    "PKCS #12: openssl pkcs12 -nokeys -in FILE; " FROM_UTF_16
+
+void
+tls_files_explain_unread(const char *path, const char *what, struct reason *reason)
+{
+    reason_set(reason,
+        "%s %s has data that is not read; each part must be whole and begin a line with "
+        "-----BEGIN, and a "
+        "comment with #. " FROM_OTHER_FORMS,
+        what, path);
+}
+
+bool
+tls_files_is_read_whole(const char *path, const char *what, struct reason *reason)
+{
+    struct tls_pem pem;
+    struct reason ignored;
+    const bool has_unread = tls_files_read(path, what, TLS_FILES_SIZE_MAX, &pem, &ignored) &&
+                            pem.has_unread && !pem.is_damaged && sk_X509_num(pem.certificates) > 0;
+    if (has_unread) {
+        tls_files_explain_unread(path, what, reason);
+    }
+    tls_pem_destroy(&pem);
+    return !has_unread;
+}
 
 bool
 tls_files_copy_other_parts(const char *path, BIO *into, struct reason *reason)
@@ -295,7 +115,9 @@ tls_files_copy_other_parts(const char *path, BIO *into, struct reason *reason)
     char *header = NULL;
     unsigned char *data = NULL;
     long size = 0;
-    bool is_read = read_file(path, "certificate file", TLS_FILES_SIZE_MAX, &mem, &text, reason);
+    bool is_read =
+        read_source(&(struct source){ path, "certificate file", TLS_FILES_SIZE_MAX, false }, &mem,
+            &text, reason);
     BIO *pem = is_read ? BIO_new_mem_buf(text.data, (int)text.size) : NULL;
     bool done = pem != NULL;
     while (done && PEM_read_bio(pem, &label, &header, &data, &size) == 1) {
@@ -313,20 +135,6 @@ tls_files_copy_other_parts(const char *path, BIO *into, struct reason *reason)
     return done;
 }
 
-/* What reads one PEM object and puts it into `list`; false at the end or when it is damaged. */
-typedef bool (*read_object)(BIO *pem, void *list);
-
-static bool
-read_certificate(BIO *pem, void *list)
-{
-    X509 *certificate = PEM_read_bio_X509(pem, NULL, NULL, NULL);
-    if (certificate == NULL || sk_X509_push(list, certificate) == 0) {
-        X509_free(certificate);
-        return false;
-    }
-    return true;
-}
-
 struct span
 tls_files_content(BIO *memory)
 {
@@ -335,101 +143,63 @@ tls_files_content(BIO *memory)
     return span_from(data, (size_t)size);
 }
 
-static bool
-read_crl(BIO *pem, void *list)
+/* Destroys `pem`. NULL: it has none, or is damaged. */
+static STACK_OF(X509) * take_certificates(struct tls_pem *pem)
 {
-    X509_CRL *crl = is_der(tls_files_content(pem)) ? d2i_X509_CRL_bio(pem, NULL)
-                                                   : PEM_read_bio_X509_CRL(pem, NULL, NULL, NULL);
-    if (crl == NULL || sk_X509_CRL_push(list, crl) == 0) {
-        X509_CRL_free(crl);
-        return false;
+    STACK_OF(X509) *list = NULL;
+    if (!pem->is_damaged && sk_X509_num(pem->certificates) > 0) {
+        list = pem->certificates;
+        pem->certificates = NULL;
     }
-    return true;
+    tls_pem_destroy(pem);
+    return list;
 }
 
-static bool
-parse_objects(struct span content, read_object read, void *list)
+void
+tls_files_explain_no_certificate(const char *path, const char *what, struct reason *reason)
 {
-    BIO *pem = BIO_new_mem_buf(content.data, (int)content.size);
-    if (pem == NULL) {
-        return false;
-    }
-    ERR_clear_error();
-    size_t count = 0;
-    size_t left = content.size;
-    while (read(pem, list)) {
-        count++;
-        left = BIO_ctrl_pending(pem);
-    }
-    BIO_free(pem);
-    /* No further "-----BEGIN" is how a good PEM file ends; anything else is damage. */
-    bool at_end =
-        is_der(content) ? left == 0 : ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
-    ERR_clear_error();
-    return count > 0 && at_end;
-}
-
-static bool
-read_objects(
-    const char *path, const char *what, read_object read, void *list, struct reason *reason)
-{
-    struct mem mem;
-    struct buf pem;
-    if (list == NULL) {
-        reason_set(reason, "out of memory");
-        return false;
-    }
-    size_t size_max = read == read_crl ? TLS_FILES_CRL_SIZE_MAX : TLS_FILES_SIZE_MAX;
-    bool done = read_file(path, what, size_max, &mem, &pem, reason);
-    if (done && !parse_objects(buf_span(&pem), read, list)) {
-        reason_set(reason,
-            "%s %s is not a whole PEM file of this kind; it must have a part that "
-            "begins with -----BEGIN %s, and no damaged part",
-            what, path, read == read_crl ? "X509 CRL-----, or be DER" : "CERTIFICATE-----");
-        if (read == read_certificate) {
-            explain_format(buf_span(&pem), path, what, reason);
-        }
-        done = false;
-    } else if (done && read == read_crl && tls_crl_text_hides_list(buf_span(&pem))) {
-        reason_set(reason,
-            "%s %s " TLS_FILES_HIDDEN_LIST
-            "; each list must begin with -----BEGIN X509 CRL-----, and a comment with #",
-            what, path);
-        done = false;
-    }
-    destroy_secret(&pem);
-    return done;
+    reason_set(reason,
+        "%s %s is not a whole PEM file; it needs a certificate, each -----BEGIN and -----END on a "
+        "line of its own and not indented, and no damaged part. " FROM_OTHER_FORMS,
+        what, path);
 }
 
 STACK_OF(X509) *
     tls_files_read_certificates(const char *path, const char *what, struct reason *reason)
 {
-    STACK_OF(X509) *list = sk_X509_new_null();
-    if (!read_objects(path, what, read_certificate, list, reason)) {
-        tls_files_free_certificates(list);
-        return NULL;
+    struct tls_pem pem;
+    const bool is_read = tls_files_read(path, what, TLS_FILES_SIZE_MAX, &pem, reason);
+    STACK_OF(X509) *list = take_certificates(&pem);
+    if (is_read && list == NULL) {
+        tls_files_explain_no_certificate(path, what, reason);
     }
     return list;
 }
 
-STACK_OF(X509) * tls_files_parse_certificates(struct span pem)
+STACK_OF(X509) * tls_files_parse_certificates(struct span text)
 {
-    STACK_OF(X509) *list = pem.size == 0 ? NULL : sk_X509_new_null();
-    if (list != NULL && !parse_objects(pem, read_certificate, list)) {
-        tls_files_free_certificates(list);
-        return NULL;
-    }
-    return list;
+    struct tls_pem pem = tls_pem_parse(text);
+    return take_certificates(&pem);
 }
 
-STACK_OF(X509_CRL) * tls_files_read_crls(const char *path, const char *what, struct reason *reason)
+bool
+tls_files_read_crls(const char *path, STACK_OF(X509_CRL) * *lists, struct reason *reason)
 {
-    STACK_OF(X509_CRL) *list = sk_X509_CRL_new_null();
-    if (!read_objects(path, what, read_crl, list, reason)) {
-        sk_X509_CRL_pop_free(list, X509_CRL_free);
-        return NULL;
+    struct tls_pem pem;
+    const bool is_read =
+        tls_files_read(path, "revocation list", TLS_FILES_CRL_SIZE_MAX, &pem, reason);
+    const bool has_lists = sk_X509_CRL_num(pem.lists) > 0;
+    const bool is_whole = has_lists && !pem.has_unread;
+    if (is_read && !is_whole) {
+        reason_set(reason,
+            "revocation list %s is not a whole PEM file, nor DER; each list must begin a line with "
+            "-----BEGIN X509 CRL-----, and a comment with #. Convert " FROM_UTF_16,
+            path);
     }
-    return list;
+    *lists = has_lists ? pem.lists : NULL;
+    pem.lists = has_lists ? NULL : pem.lists;
+    tls_pem_destroy(&pem);
+    return is_whole;
 }
 
 void
@@ -472,21 +242,10 @@ tls_files_read_key(const char *path, bool waits_for_pipe, struct reason *reason)
                 path);
         } else if (key == NULL) {
             reason_set(reason,
-                "key file %s is not a PEM private key; it must have a part that "
-                "begins with -----BEGIN PRIVATE KEY-----, and no damaged part",
+                "key file %s is not a PEM private key; it needs a line -----BEGIN PRIVATE "
+                "KEY-----, and no damaged part. Convert DER: openssl pkey -inform DER -in FILE; "
+                "PKCS #12: openssl pkcs12 -nocerts -noenc -in FILE; " FROM_UTF_16,
                 path);
-            if (has_inline_boundary(buf_span(&content))) {
-                reason_set(reason, "key file %s " INLINE_BOUNDARY, path);
-            } else if (is_pkcs12(buf_span(&content))) {
-                reason_set(reason,
-                    "key file %s is PKCS #12; convert it: openssl pkcs12 -nocerts -noenc -in FILE",
-                    path);
-            } else if (content.size > 0 && memchr(content.data, 0, content.size) != NULL) {
-                reason_set(reason,
-                    "key file %s is binary, not PEM; if it is a key in DER, convert it: openssl "
-                    "pkey -inform DER -in FILE",
-                    path);
-            }
         }
     }
     destroy_secret(&content);

@@ -10,16 +10,13 @@
 
 #include "base/instant.h"
 #include "base/reason.h"
+#include "host/tls/tls_pem.h"
 
 /* docs/tasks/certificates.md lists these limits. */
 #define TLS_FILES_SIZE_MAX     ((size_t)8 * 1024 * 1024)
 #define TLS_FILES_CRL_SIZE_MAX ((size_t)256 * 1024 * 1024)
 
-/* Part of the error of tls_files_read_crls() for a file that has good lists, and one that cannot be read. */
-#define TLS_FILES_HIDDEN_LIST "has a damaged list, or one in another format"
-/* Part of the error of tls_files_read_certificates() for a file of revocation lists. */
-#define TLS_FILES_ONLY_LISTS "has a revocation list, and no certificate"
-#define TLS_FILES_URIS_MAX   ((size_t)256)
+#define TLS_FILES_URIS_MAX ((size_t)256)
 /* Authorities between a link's certificate and the trusted one. */
 #define TLS_CHAIN_DEPTH_MAX 10
 /* The certificates that one side sends in a handshake. */
@@ -28,22 +25,30 @@
 /* For signatures: OpenSSL chooses the digest by the key. That is SHA-256 for RSA and ECDSA; EdDSA refuses any. */
 #define TLS_FILES_DIGEST NULL
 
+/* All that a file has. tls_pem_destroy() follows in any case. false: *reason names the file. */
+MUST_CHECK bool tls_files_read(const char *path, const char *what, size_t size_max,
+    struct tls_pem *pem, struct reason *reason);
+
 /* All certificates of a PEM file, at least one. NULL: *reason names the file. */
 MUST_CHECK STACK_OF(X509) *
     tls_files_read_certificates(const char *path, const char *what, struct reason *reason);
 
 /* The certificates of PEM text. NULL: there is none, or one is damaged. */
-MUST_CHECK STACK_OF(X509) * tls_files_parse_certificates(struct span pem);
-
-/* As tls_files_read_certificates(), but revocation lists, in PEM or DER; freed with sk_X509_CRL_pop_free(). */
-MUST_CHECK STACK_OF(X509_CRL) *
-    tls_files_read_crls(const char *path, const char *what, struct reason *reason);
+MUST_CHECK STACK_OF(X509) * tls_files_parse_certificates(struct span text);
 
 /*
- * If the file has a PEM part in a form that is not read, such as PKCS #7, set *reason to that and to its conversion.
- * Otherwise *reason stays.
+ * The revocation lists of a file, in PEM or DER. false: it has none, or data that was not read, and *reason names it.
+ * *lists has those that were read all the same, or is NULL; free it with sk_X509_CRL_pop_free().
  */
-void tls_files_explain_format(const char *path, const char *what, struct reason *reason);
+MUST_CHECK bool tls_files_read_crls(
+    const char *path, STACK_OF(X509_CRL) * *lists, struct reason *reason);
+
+/* false: tls_files_read_certificates() accepts the file, but skips a part of it. *reason says so. */
+MUST_CHECK bool tls_files_is_read_whole(const char *path, const char *what, struct reason *reason);
+
+/* The words for a file with a skipped part, and for one without certificates. */
+void tls_files_explain_unread(const char *path, const char *what, struct reason *reason);
+void tls_files_explain_no_certificate(const char *path, const char *what, struct reason *reason);
 
 /* Append the PEM parts of a file that are not certificates, such as a key, to `into`. false: *reason names the file. */
 MUST_CHECK bool tls_files_copy_other_parts(const char *path, BIO *into, struct reason *reason);

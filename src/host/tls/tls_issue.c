@@ -370,12 +370,21 @@ write_pair(const struct tls_issue_files *files, BIO *key, BIO *certificate, stru
     if (!write_aside(files->key_file, KEY_MODE, tls_files_content(key), key_aside, reason)) {
         return false;
     }
-    if (!write_aside(files->cert_file, CERTIFICATE_MODE, tls_files_content(certificate), cert_aside,
-            reason)) {
+    /* A program may read its key from the certificate's file, so a file that has one keeps one. */
+    struct reason ignored;
+    EVP_PKEY *former_key = tls_files_read_key(files->cert_file, false, &ignored);
+    const bool is_combined = former_key != NULL;
+    const struct span key_text = tls_files_content(key);
+    EVP_PKEY_free(former_key);
+    reason_set(reason, "no memory for %s", files->cert_file);
+    if ((is_combined && BIO_write(certificate, key_text.data, (int)key_text.size) <= 0) ||
+        !write_aside(files->cert_file, is_combined ? KEY_MODE : CERTIFICATE_MODE,
+            tls_files_content(certificate), cert_aside, reason)) {
         (void)unlink(key_aside);
         return false;
     }
-    if (!keep_file(files->key_file, reason) || !keep_file(files->cert_file, reason) ||
+    if ((files->may_replace != NULL && !files->may_replace(files, cert_aside, key_aside, reason)) ||
+        !keep_file(files->key_file, reason) || !keep_file(files->cert_file, reason) ||
         !put_in_place(key_aside, files->key_file, reason)) {
         (void)unlink(key_aside);
         (void)unlink(cert_aside);

@@ -33,6 +33,10 @@ struct tls_issue_files {
     const char *cert_file;
     const char *key_file;
     bool force; /* replace files that exist; else they are refused and nothing is written */
+    /* Before files are replaced: whether the new ones, still under other names, may take their place. NULL: they may. */
+    bool (*may_replace)(const struct tls_issue_files *files, const char *new_cert_file,
+        const char *new_key_file, struct reason *reason);
+    const void *owner;
 };
 
 struct tls_issue_ca {

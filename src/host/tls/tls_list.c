@@ -197,33 +197,37 @@ tls_list_own_chain(SSL_CTX *context, tls_visit visit, void *owner)
 {
     X509 *own = SSL_CTX_get0_certificate(context);
     STACK_OF(X509) *sent = NULL;
-    X509_STORE_CTX *check = own == NULL ? NULL : X509_STORE_CTX_new();
-    (void)SSL_CTX_get0_chain_certs(context, &sent);
-    if (check != NULL &&
-        X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context), own, sent) == 1) {
-        /* Only to build the chain, which goes as far as it can if this fails. */
-        (void)X509_verify_cert(check);
-        STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(check);
-        tls_list_leaf(own, visit, owner);
-        for (int i = 1; i < sk_X509_num(chain); i++) {
-            tls_list_certificate(sk_X509_value(chain, i), visit, owner);
-        }
+    if (own == NULL) {
+        return;
     }
-    X509_STORE_CTX_free(check);
+    (void)SSL_CTX_get0_chain_certs(context, &sent);
+    /* Without a store, OpenSSL builds as much of the chain as it can. The trusted copy of an issuer comes first, as in a handshake. */
+    STACK_OF(X509) *known = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
+    STACK_OF(X509) *chain = known != NULL && X509_add_certs(known, sent, X509_ADD_FLAG_UP_REF) == 1
+                                ? X509_build_chain(own, known, NULL, 1, NULL, NULL)
+                                : NULL;
+    tls_list_leaf(own, visit, owner);
+    for (int i = 1; i < sk_X509_num(chain); i++) {
+        tls_list_certificate(sk_X509_value(chain, i), visit, owner);
+    }
+    tls_files_free_certificates(chain);
+    tls_files_free_certificates(known);
     ERR_clear_error();
 }
 
 bool
 tls_list_file(const char *path, tls_visit visit, void *owner, struct reason *reason)
 {
-    struct reason other = { "" };
-    STACK_OF(X509) *certificates = tls_files_read_certificates(path, "file", reason);
-    STACK_OF(X509_CRL) *crls = tls_files_read_crls(path, "file", &other);
-    bool found = certificates != NULL || crls != NULL;
-    if (crls == NULL && (strstr(other.text, TLS_FILES_HIDDEN_LIST) != NULL ||
-                            (!found && strstr(reason->text, TLS_FILES_ONLY_LISTS) != NULL))) {
-        *reason = other;
-        found = false;
+    struct tls_pem pem;
+    const bool is_read = tls_files_read(path, "file", TLS_FILES_CRL_SIZE_MAX, &pem, reason);
+    STACK_OF(X509) *certificates = pem.certificates;
+    /* As for a bridge, a skipped part makes only a file of lists invalid. */
+    const bool has_lists = sk_X509_CRL_num(pem.lists) > 0;
+    const bool found =
+        has_lists ? !pem.has_unread : !pem.is_damaged && sk_X509_num(certificates) > 0;
+    if (is_read && !found) {
+        (pem.has_unread ? tls_files_explain_unread : tls_files_explain_no_certificate)(
+            path, "file", reason);
     }
     for (int i = 0; found && i < sk_X509_num(certificates); i++) {
         if (is_duplicate(certificates, i)) {
@@ -235,9 +239,8 @@ tls_list_file(const char *path, tls_visit visit, void *owner, struct reason *rea
         visit(owner, &item);
     }
     ERR_clear_error();
-    tls_list_all(NULL, crls, visit, owner);
-    tls_files_free_certificates(certificates);
-    sk_X509_CRL_pop_free(crls, X509_CRL_free);
+    tls_list_all(NULL, found ? pem.lists : NULL, visit, owner);
+    tls_pem_destroy(&pem);
     return found;
 }
 

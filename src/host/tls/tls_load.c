@@ -5,6 +5,7 @@
 
 #include <openssl/err.h>
 
+#include "host/tls/tls_check.h"
 #include "host/tls/tls_state.h"
 
 /* ---- Settings ---- */
@@ -128,22 +129,19 @@ tls_own_check_name(
     return true;
 }
 
-/* A root that follows the leaf is there for tls_sibling.c; peers have no use for it. */
-static int
-count_sent(const struct tls_chain *chain)
-{
-    bool has_only_root =
-        chain->useful_count == 2 && X509_self_signed(sk_X509_value(chain->certificates, 1), 0) == 1;
-    return has_only_root ? 1 : chain->useful_count;
-}
-
 bool
-tls_own_use_chain(struct tls_own *own, const struct tls_settings *settings,
+tls_own_check(struct tls_own *own, const struct tls_settings *settings,
     const struct tls_chain *chain, struct wall now)
 {
-    return tls_chain_check_for_links(chain, now, &own->fault) &&
-           tls_chain_use(chain, count_sent(chain), own->ssl, &own->fault) &&
-           tls_own_check_name(own, settings, chain);
+    /* A partner may have other copies of the authorities than the file. */
+    const struct tls_check check = { .chain = chain,
+        .roles = TLS_CHECK_LINK,
+        .now = now,
+        .ignored = TLS_FAULT_UNKNOWN_ROOT | TLS_FAULT_EARLY,
+        .is_leaf_only = true };
+    return (!tls_chain_has_expired(chain->leaf, now) ||
+               tls_files_judge_dates(chain->leaf, chain->files.cert_file, now, &own->fault)) &&
+           tls_check_passes(&check, &own->fault) && tls_own_check_name(own, settings, chain);
 }
 
 static void
@@ -151,8 +149,9 @@ note_dates(struct tls_context *context, const struct tls_chain *chain, struct tl
 {
     tls_list_own_chain(own->ssl, tls_expiries_keep_first, &own->expiries);
     /* A root that is not sent ends our links too. It needs a warning of its own only if it ends before the leaf. */
-    X509 *root =
-        count_sent(chain) < chain->useful_count ? sk_X509_value(chain->certificates, 1) : NULL;
+    X509 *root = tls_chain_count_for_links(chain) < chain->useful_count
+                     ? sk_X509_value(chain->certificates, 1)
+                     : NULL;
     if (root != NULL && tls_files_time(X509_get0_notAfter(root)).ns <
                             tls_files_time(X509_get0_notAfter(chain->leaf)).ns) {
         tls_list_certificate(root, tls_expiries_keep_first, &own->expiries);
@@ -161,17 +160,17 @@ note_dates(struct tls_context *context, const struct tls_chain *chain, struct tl
         X509 *certificate = sk_X509_value(chain->certificates, i);
         struct wall start = tls_files_time(X509_get0_notBefore(certificate));
         /* Partners may trust different versions of a cross-signed authority, so each one counts. */
-        if (i > 0 && i < count_sent(chain) &&
+        if (i > 0 && i < tls_chain_count_for_links(chain) &&
             !tls_chain_is_superseded(certificate, chain->certificates, context->read_at)) {
             tls_list_certificate(certificate, tls_expiries_keep_first, &own->expiries);
         }
         /* A successor in the same file comes into use when the file is read again. */
         note_start(context, start);
         /* So does another version of an authority, once the one in use has ended. */
-        if (i > 0 && i < count_sent(chain)) {
+        if (i > 0 && i < tls_chain_count_for_links(chain)) {
             note_start(context, tls_files_time(X509_get0_notAfter(certificate)));
         }
-        if (i < count_sent(chain) && start.ns > context->read_at.ns) {
+        if (i < tls_chain_count_for_links(chain) && start.ns > context->read_at.ns) {
             struct reason which;
             reason_set(&which, "%s", chain->files.cert_file);
             if (i > 0) {
@@ -198,7 +197,8 @@ read_own(
         return;
     }
     if (tls_chain_read(&chain, &files, context->read_at, &own->fault) &&
-        tls_own_use_chain(own, &context->settings, &chain, context->read_at)) {
+        tls_own_check(own, &context->settings, &chain, context->read_at) &&
+        tls_chain_use(&chain, tls_chain_count_for_links(&chain), own->ssl, &own->fault)) {
         note_dates(context, &chain, own);
         if (own == &context->own) {
             tls_sibling_set_trust(context, &chain);
@@ -206,6 +206,7 @@ read_own(
     } else {
         SSL_CTX_free(own->ssl);
         own->ssl = NULL;
+        ERR_clear_error();
     }
     tls_chain_destroy(&chain);
 }
@@ -517,8 +518,10 @@ inherit_sibling_lists(struct tls_context *context, const struct tls_context *pre
         return;
     }
     if (context->sibling_lists->store == NULL) {
+        struct tls_bundle *joined = tls_bundle_join(NULL, before, context->sibling_lists, NULL,
+            context->settings.crl_file, context->read_at);
         tls_bundle_unref(context->sibling_lists);
-        context->sibling_lists = tls_bundle_ref(before);
+        context->sibling_lists = joined != NULL ? joined : tls_bundle_ref(before);
     } else if (context->sibling_lists != context->bundle) {
         tls_bundle_inherit(context->sibling_lists, before, context->read_at);
     }
@@ -540,7 +543,7 @@ keep_last_good(struct tls_context *context, struct tls_bundle *before)
     bool has_lists =
         lists->store != NULL && lists->last.of[TLS_ITEM_REVOCATIONS].end.ns > context->read_at.ns;
     struct tls_bundle *joined = tls_bundle_join(authorities->store != NULL ? authorities : before,
-        has_lists ? lists : before, context->settings.ca_file, context->settings.crl_file,
+        has_lists ? lists : before, lists, context->settings.ca_file, context->settings.crl_file,
         context->read_at);
     if (joined == NULL) {
         return tls_bundle_ref(before);

@@ -11,7 +11,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-#include "host/tls/tls_chain.h"
+#include "host/tls/tls_check.h"
 #include "host/tls/tls_list.h"
 
 static bool
@@ -24,10 +24,17 @@ use_certificate(SSL_CTX *context, const struct tls_peer_files *files, struct rea
     struct tls_chain chain;
     const struct tls_chain_files own = { .cert_file = files->cert_file,
         .key_file = files->key_file };
-    bool done = tls_chain_read(&chain, &own, tls_files_now(), reason) &&
-                tls_chain_check_leaf(&chain, reason) &&
+    /* What depends on the peers or the date is left to tls_verdict.h and tls_peer_is_valid(). */
+    const struct tls_check check = { .chain = &chain,
+        .roles = TLS_CHECK_SERVES,
+        .now = tls_files_now(),
+        .ignored = TLS_FAULT_UNKNOWN_ROOT | TLS_FAULT_EARLY | TLS_FAULT_EXPIRED | TLS_FAULT_USAGE,
+        .is_leaf_only = true };
+    bool done = tls_chain_read(&chain, &own, check.now, reason) &&
+                tls_check_passes(&check, reason) &&
                 tls_chain_use(&chain, chain.useful_count, context, reason);
     tls_chain_destroy(&chain);
+    ERR_clear_error();
     return done;
 }
 

@@ -19,6 +19,7 @@
 #include "base/minmax.h"
 #include "host/system/whole_file.h"
 #include "host/tls/tls_chain.h"
+#include "host/tls/tls_check.h"
 #include "host/tls/tls_issue.h"
 
 /* Returns the lifetime in nanoseconds. */
@@ -153,6 +154,18 @@ renew_chain(struct tls_renewal *renewal, STACK_OF(X509) * chain, struct reason *
     return result;
 }
 
+/* A renewal keeps the key, so it cannot mend that. It does replace the issuers and the signature. */
+static bool
+check_key(const struct tls_chain *chain, struct wall now, struct reason *reason)
+{
+    struct tls_chain alone = *chain;
+    alone.useful_count = 1;
+    const struct tls_check_result result = tls_check(&(struct tls_check){
+        .chain = &alone, .roles = TLS_CHECK_SERVES, .now = now, .ignored = ~TLS_FAULT_UNUSABLE });
+    *reason = result.reason;
+    return result.fault == TLS_FAULT_NONE || result.code == SSL_R_CA_MD_TOO_WEAK;
+}
+
 enum tls_renew_result
 tls_renew(struct tls_renewal *renewal, struct reason *reason)
 {
@@ -167,10 +180,10 @@ tls_renew(struct tls_renewal *renewal, struct reason *reason)
     struct tls_chain chain;
     const struct tls_chain_files files = { .cert_file = name,
         .key_file = access(renewal->key_file, R_OK) == 0 ? renewal->key_file : NULL };
-    enum tls_renew_result result =
-        tls_chain_read(&chain, &files, renewal->now, reason) && tls_chain_check_leaf(&chain, reason)
-            ? renew_chain(renewal, chain.certificates, reason)
-            : TLS_RENEW_FAILED;
+    enum tls_renew_result result = tls_chain_read(&chain, &files, renewal->now, reason) &&
+                                           check_key(&chain, renewal->now, reason)
+                                       ? renew_chain(renewal, chain.certificates, reason)
+                                       : TLS_RENEW_FAILED;
     tls_chain_destroy(&chain);
     ERR_clear_error();
     return result;

@@ -397,28 +397,41 @@ choose_alpn(SSL *ssl, const unsigned char **chosen, unsigned char *chosen_size,
 }
 
 SSL_CTX *
+tls_session_make_plain_context(void)
+{
+    SSL_CTX *ssl = SSL_CTX_new(TLS_method());
+    if (ssl == NULL) {
+        return NULL;
+    }
+    SSL_CTX_set_security_level(ssl, TLS_SECURITY_LEVEL);
+    SSL_CTX_set_max_cert_list(ssl, TLS_CHAIN_SIZE_MAX);
+    SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
+    SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION);
+    SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
+    if (SSL_CTX_set_min_proto_version(ssl, TLS1_3_VERSION) != 1 ||
+        SSL_CTX_set_max_proto_version(ssl, TLS1_3_VERSION) != 1 ||
+        SSL_CTX_set_num_tickets(ssl, 0) != 1) {
+        SSL_CTX_free(ssl);
+        return NULL;
+    }
+    return ssl;
+}
+
+SSL_CTX *
 tls_session_make_context(void)
 {
     unsigned char alpn[sizeof(TLS_ALPN)];
-    SSL_CTX *ssl = SSL_CTX_new(TLS_method());
+    SSL_CTX *ssl = tls_session_make_plain_context();
     if (ssl == NULL) {
         return NULL;
     }
     alpn[0] = sizeof(TLS_ALPN) - 1;
     memcpy(&alpn[1], TLS_ALPN, sizeof(TLS_ALPN) - 1);
-    SSL_CTX_set_security_level(ssl, TLS_SECURITY_LEVEL);
     SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
     SSL_CTX_set_cert_verify_callback(ssl, verify_peer, NULL);
-    SSL_CTX_set_max_cert_list(ssl, TLS_CHAIN_SIZE_MAX);
-    SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
-    SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION);
-    SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_client_hello_cb(ssl, on_client_hello, NULL);
     SSL_CTX_set_alpn_select_cb(ssl, choose_alpn, NULL);
-    if (SSL_CTX_set_min_proto_version(ssl, TLS1_3_VERSION) != 1 ||
-        SSL_CTX_set_max_proto_version(ssl, TLS1_3_VERSION) != 1 ||
-        SSL_CTX_set_num_tickets(ssl, 0) != 1 ||
-        SSL_CTX_set_alpn_protos(ssl, alpn, sizeof(alpn)) != 0 ||
+    if (SSL_CTX_set_alpn_protos(ssl, alpn, sizeof(alpn)) != 0 ||
         SSL_CTX_add_custom_ext(ssl, EXTENSION_CLAIM,
             SSL_EXT_CLIENT_HELLO | SSL_EXT_TLS1_3_ENCRYPTED_EXTENSIONS, write_claim, NULL, NULL,
             parse_claim, NULL) != 1) {

@@ -82,8 +82,8 @@ tls_same_text(const char *a, const char *b)
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-/* tls_load.c: put the chain into own->ssl, if a bridge with these settings can present it. false: own->fault says why. */
-MUST_CHECK bool tls_own_use_chain(struct tls_own *own, const struct tls_settings *settings,
+/* tls_load.c: whether a bridge with these settings can present the chain. own->ssl is not used. false: own->fault says why. */
+MUST_CHECK bool tls_own_check(struct tls_own *own, const struct tls_settings *settings,
     const struct tls_chain *chain, struct wall now);
 
 /* tls_load.c: only the check of the leaf's names. Sets own->is_named. */
@@ -114,6 +114,9 @@ MUST_CHECK int tls_sibling_verify(
 
 /* tls_session.c: a context with the rules and callbacks of a link. NULL: OpenSSL's error queue says why. */
 MUST_CHECK SSL_CTX *tls_session_make_context(void);
+
+/* tls_session.c: the same without the callbacks, which need a session. */
+MUST_CHECK SSL_CTX *tls_session_make_plain_context(void);
 
 /* tls_session.c: URIs are compared exactly, DNS names without regard to case. A wildcard is plain text. */
 bool tls_has_name(const GENERAL_NAMES *names, const char *wanted);

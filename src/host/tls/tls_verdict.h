@@ -21,6 +21,7 @@ struct tls_verdict_bridge {
     const char *config_file;      /* own-authority.pem and authority/ca.pem are beside it */
     const char *authority_file;   /* one more file that may have our authority; or NULL */
     struct span announced;        /* PEM: the authorities that partners were asked to trust */
+    const char *destination;      /* the file whose place the certificate will take; or NULL */
     bool key_is_optional;
     bool allows_unknown_root;
     struct wall now;
@@ -62,20 +63,19 @@ MUST_CHECK bool tls_verdict_for_port(
 /* How a port's certificate is used. */
 struct tls_verdict_use {
     bool serves;
-    bool dials;                 /* peers that it dials check it */
-    bool shares_ca_file;        /* peers are expected to trust what its own ca_file has */
-    const char *address;        /* the one IP address that clients reach; or NULL */
-    const char *other_files[2]; /* certificate files that may have its issuing authority; or NULL */
+    bool dials;          /* peers that it dials check it */
+    bool shares_ca_file; /* peers are expected to trust what its own ca_file has */
+    const char *address; /* the one IP address that clients reach; or NULL */
 };
 
 /*
  * Check a port's certificate for faults that make peers refuse it. What peers trust is not known here, so false is
- * only a warning; *reason names the file, the cause and what to do. Files that cannot be read pass.
+ * only a warning; *reason names the file, the cause and what to do. The faults that tls_verdict_for_port() finds pass.
  */
 MUST_CHECK bool tls_verdict_for_peers(const struct tls_peer_files *files,
     const struct tls_verdict_use *use, struct wall now, struct reason *reason);
 
-/* Whether libcurl can load all authorities of this file. It reads more PEM types than the bridge does, and fewer layouts. false: *reason names the file and the cause. */
+/* Whether libcurl can load all authorities of this file. false: *reason names the file and the cause. */
 MUST_CHECK bool tls_verdict_for_webhook(const char *ca_file, struct reason *reason);
 
 /* false: `file`, which may be NULL, has certificates, and a part in a format that is skipped. *reason says which. */

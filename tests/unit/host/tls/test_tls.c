@@ -335,10 +335,10 @@ static const struct odd_case {
     pki_spoil spoil;
     const char *reason;
 } odd_cases[] = {
-    { "client only", be_client_only, "may not be used for both ends of TLS" },
-    { "server only", be_server_only, "may not be used for both ends of TLS" },
+    { "client only", be_client_only, "extendedKeyUsage" },
+    { "server only", be_server_only, "extendedKeyUsage" },
     { "two bridges", be_two_bridges, "names more than one bridge" },
-    { "subjectAltName twice", have_names_twice, "has an extension twice" },
+    { "subjectAltName twice", have_names_twice, "unreadable subjectAltName" },
     { "257 URIs", have_many_names, "more than 256 URIs" },
 };
 
@@ -360,95 +360,6 @@ TEST(identity_pattern_is_judged)
     draft_init(&draft);
     draft.settings.identity = "spiffe://*/*";
     expect_refused(&draft, "identity pattern spiffe://*/*", "{federation} exactly once");
-}
-
-/* --- certificates as people save them --- */
-
-#define PEM_SIZE 4096
-
-static void
-read_text(const struct pki_path *path, char text[PEM_SIZE])
-{
-    FILE *file = fopen(path->text, "re");
-    ck_assert_ptr_nonnull(file);
-    size_t size = fread(text, 1, PEM_SIZE - 1, file);
-    text[size] = '\0';
-    (void)fclose(file);
-}
-
-/* `text` with `new` in place of each `old`. */
-static void
-replace_all(const char *text, const char *old, const char *new, char result[PEM_SIZE])
-{
-    size_t used = 0;
-    for (const char *at = strstr(text, old); at != NULL; at = strstr(text, old)) {
-        used +=
-            (size_t)snprintf(&result[used], PEM_SIZE - used, "%.*s%s", (int)(at - text), text, new);
-        text = at + strlen(old);
-    }
-    (void)snprintf(&result[used], PEM_SIZE - used, "%s", text);
-}
-
-/* A file of two certificates: `before` is in front of the second one, and `old` is replaced by `new` in both. */
-static const struct pem_case {
-    const char *name;
-    const char *before;
-    const char *old;
-    const char *new;
-    int want;
-} pem_cases[] = {
-    { "as they were made", "", "\n", "\n", 2 },
-    { "glued together", "", "END CERTIFICATE-----\n", "END CERTIFICATE-----", 2 },
-    { "indented", "", "\n", "\n   ", 2 },
-    { "indented by a tab", "\t", "\n", "\n", 2 },
-    { "line ends of Windows", "", "\n", "\r\n", 2 },
-    { "line ends of CR alone", "", "\n", "\r", 2 },
-    { "spaces at the ends of lines", "", "\n", " \t\n", 2 },
-    { "everything in one line", "", "\n", "", 0 },
-    { "text between them", "  Subject: CN=a\n\n", "\n", "\n", 2 },
-    { "commented out", "# ", "\n", "\n", 1 },
-};
-
-TEST_LOOP(pem_files_are_read_whole_or_refused, 0, COUNT_OF(pem_cases))
-{
-    const struct pem_case *c = &pem_cases[_i];
-    char first[PEM_SIZE];
-    char second[PEM_SIZE];
-    char joined[2 * PEM_SIZE + 64];
-    struct pki_path path = pki_file(&pki, "joined", "cert");
-    struct pki_path ca = pki_file(&pki, "ca", "cert");
-    struct reason reason;
-    read_text(&ca, first);
-    replace_all(first, c->old, c->new, second);
-    (void)snprintf(joined, sizeof(joined), "\xef\xbb\xbf%s%s%s", second, c->before, second);
-    pki_write(&pki, "joined", "cert", joined);
-    STACK_OF(X509) *list = tls_files_read_certificates(path.text, "authority file", &reason);
-    int count = list == NULL ? 0 : sk_X509_num(list);
-    ck_assert_msg(count == c->want, "%s: %d certificates, want %d", c->name, count, c->want);
-    ck_assert(list != NULL || strstr(reason.text, path.text) != NULL);
-    tls_files_free_certificates(list);
-}
-
-/* As a shell of Windows writes what is redirected to a file. */
-TEST(pem_files_may_be_in_utf16)
-{
-    struct pki_path from = pki_file(&pki, "ca", "cert");
-    struct pki_path path = pki_file(&pki, "wide", "cert");
-    char text[PEM_SIZE];
-    struct reason reason;
-    read_text(&from, text);
-    FILE *file = fopen(path.text, "we");
-    ck_assert_ptr_nonnull(file);
-    (void)fputs("\xff\xfe", file);
-    for (const char *at = text; *at != '\0'; at++) {
-        (void)fputc(*at, file);
-        (void)fputc('\0', file);
-    }
-    ck_assert_int_eq(fclose(file), 0);
-    STACK_OF(X509) *list = tls_files_read_certificates(path.text, "authority file", &reason);
-    ck_assert_msg(list != NULL, "%s", reason.text);
-    ck_assert_int_eq(sk_X509_num(list), 1);
-    tls_files_free_certificates(list);
 }
 
 /* --- two sessions, joined by OpenSSL's memory pipe --- */

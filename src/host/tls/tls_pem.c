@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tls_pem.c - see tls_pem.h. */
+#include "host/tls/tls_pem.h"
+
+#include <string.h>
+
+#include <openssl/err.h>
+#include <openssl/pem.h>
+
+#include "base/ascii.h"
+
+#define BEGIN "-----B"
+
+/* The first line of `openssl crl -text`, which may be saved without its list. */
+#define HEADING "Certificate Revocation List (CRL):"
+
+/* A line of PEM has 64 characters, and words are shorter. */
+constexpr size_t ENCODED_SIZE_MIN = 60;
+
+/* ---- What OpenSSL has passed over ---- */
+
+static bool
+contains(struct span text, const char *part)
+{
+    return text.size > 0 && memmem(text.data, text.size, part, strlen(part)) != NULL;
+}
+
+/* Whether the line has a long run of base64. It must have both cases, which a digest in hexadecimal has not. */
+static bool
+has_base64(struct span line)
+{
+    size_t size = 0;
+    bool has_upper = false;
+    bool has_lower = false;
+    for (size_t at = 0; at < line.size; at++) {
+        uint8_t byte = line.data[at];
+        bool is_upper = byte >= 'A' && byte <= 'Z';
+        bool is_lower = byte >= 'a' && byte <= 'z';
+        bool is_base64 = is_upper || is_lower || ascii_is_digit(byte) || byte == '+' || byte == '/';
+        size = is_base64 ? size + 1 : 0;
+        has_upper = is_base64 && (has_upper || is_upper);
+        has_lower = is_base64 && (has_lower || is_lower);
+        if (size >= ENCODED_SIZE_MIN && has_upper && has_lower) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether `text` has only words and comments, in front of the part that OpenSSL has read at its end. `label` NULL: it has read none. */
+static bool
+is_plain(struct span text, const char *label)
+{
+    bool is_in_part = false;
+    bool awaits_list = false;
+    for (size_t at = 0; at < text.size; at++) {
+        if (text.data[at] < '\t') {
+            return false; /* binary, or UTF-16 */
+        }
+    }
+    for (struct span lines = SPAN_NONE; text.size + lines.size > 0;) {
+        lines = lines.size > 0 ? lines : span_take_until(&text, '\n');
+        const struct span line = span_take_until(&lines, '\r');
+        if (span_starts_with(line, SPAN("#"))) {
+            continue;
+        }
+        const bool begins_part = contains(line, BEGIN);
+        const bool is_heading = span_starts_with(line, SPAN(HEADING));
+        /* The path of a URL looks like base64. */
+        const bool is_encoded = !is_in_part && has_base64(line) && !contains(line, "://");
+        if (is_encoded || (begins_part && (is_in_part || label == NULL)) ||
+            (is_heading && awaits_list)) {
+            return false;
+        }
+        is_in_part |= begins_part;
+        awaits_list |= is_heading;
+    }
+    return !awaits_list || (label != NULL && strcmp(label, PEM_STRING_X509_CRL) == 0);
+}
+
+/* ---- The parts ---- */
+
+/* These take one object off the front of *der. */
+
+static bool
+take_list(struct tls_pem *pem, struct span *der)
+{
+    const unsigned char *end = der->data;
+    X509_CRL *list = der->size == 0 ? NULL : d2i_X509_CRL(NULL, &end, (long)der->size);
+    if (list == NULL || sk_X509_CRL_push(pem->lists, list) <= 0) {
+        X509_CRL_free(list);
+        return false;
+    }
+    *der = span_after(*der, (size_t)(end - der->data));
+    return true;
+}
+
+static bool
+take_certificate(struct tls_pem *pem, struct span *der)
+{
+    const unsigned char *end = der->data;
+    X509 *certificate = d2i_X509(NULL, &end, (long)der->size);
+    if (certificate == NULL || sk_X509_push(pem->certificates, certificate) <= 0) {
+        X509_free(certificate);
+        return false;
+    }
+    *der = span_after(*der, (size_t)(end - der->data));
+    return true;
+}
+
+static void
+take_part(struct tls_pem *pem, const char *label, struct span der)
+{
+    if (strcmp(label, PEM_STRING_X509) == 0 || strcmp(label, PEM_STRING_X509_OLD) == 0) {
+        pem->is_damaged |= !take_certificate(pem, &der);
+    } else if (strcmp(label, PEM_STRING_X509_CRL) == 0) {
+        pem->has_unread |= !take_list(pem, &der);
+    } else if (strstr(label, " KEY") != NULL || strstr(label, " PARAMETERS") != NULL) {
+        return;
+    }
+    pem->has_unread |= der.size > 0;
+}
+
+static void
+take_parts(struct tls_pem *pem, BIO *reader, struct span rest)
+{
+    char *label = NULL;
+    char *header = NULL;
+    unsigned char *data = NULL;
+    long size = 0;
+    ERR_clear_error();
+    while (PEM_read_bio(reader, &label, &header, &data, &size) == 1) {
+        const size_t read_size = rest.size - BIO_ctrl_pending(reader);
+        pem->has_unread |= !is_plain(span_part(rest, 0, read_size), label);
+        rest = span_after(rest, read_size);
+        take_part(pem, label, span_from(data, (size_t)size));
+        OPENSSL_free(label);
+        OPENSSL_free(header);
+        OPENSSL_clear_free(data, (size_t)size);
+        ERR_clear_error();
+    }
+    /* A good file ends with no further part. */
+    pem->is_damaged |= ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE;
+    pem->has_unread |= !is_plain(rest, NULL);
+}
+
+struct tls_pem
+tls_pem_parse(struct span content)
+{
+    struct tls_pem pem = { .certificates = sk_X509_new_null(), .lists = sk_X509_CRL_new_null() };
+    pem.is_damaged = pem.certificates == NULL || pem.lists == NULL;
+    while (!pem.is_damaged && take_list(&pem, &content)) {
+        /* What follows must be PEM. A few bytes would pass for words, but are a list that is cut. */
+        pem.has_unread = content.size > 0 && !contains(content, BEGIN);
+    }
+    if (!pem.is_damaged && content.size > 0) {
+        BIO *reader = BIO_new_mem_buf(content.data, (int)content.size);
+        pem.is_damaged = reader == NULL;
+        if (reader != NULL) {
+            take_parts(&pem, reader, content);
+        }
+        BIO_free(reader);
+    }
+    pem.has_unread |= pem.is_damaged;
+    ERR_clear_error();
+    return pem;
+}
+
+void
+tls_pem_destroy(struct tls_pem *pem)
+{
+    sk_X509_pop_free(pem->certificates, X509_free);
+    sk_X509_CRL_pop_free(pem->lists, X509_CRL_free);
+    *pem = (struct tls_pem){ .certificates = NULL };
+}
