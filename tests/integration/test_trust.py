@@ -232,7 +232,7 @@ class TrustOverTime(PartnersCase):
         listed = [one for one in hub.get_json("/v1/certificates")["certificates"] if one["subject"] == "CN=issuer"]
         self.assertEqual([one["days_left"] for one in listed], [3])
 
-    def test_an_issuer_under_an_invalid_root_does_not_stay_for_a_future_authority(self):
+    def test_a_removed_authority_does_not_stay_for_a_future_one(self):
         hub = self.hub(self.link("eu", ca_file="own.pem"))
         future = Authority(self.world, "future", start=DAY)
         for name, start, end in (("expired", -2 * DAY, -DAY), ("early", DAY, 2 * DAY), ("valid", -DAY, DAY)):
@@ -242,8 +242,8 @@ class TrustOverTime(PartnersCase):
             for text in (root.text() + issuer.text(), future.text()):
                 root.replace("own.pem", text)
                 said = self.reload(hub)
-                self.assertEqual(isinstance(tls_peer.dial(self.world, self.port, "eu-1"), OSError), name != "valid", name)
-            self.assertRegex(said, "own.pem has no valid authority before .* may trust that file's earlier ones")
+                self.assertEqual(isinstance(tls_peer.dial(self.world, self.port, "eu-1"), OSError), name != "valid" or text == future.text(), name)
+            self.assertRegex(said, "own.pem has no valid authority before")
         future.replace("own.pem", Authority(self.world, "expired").text() + future.text())
         self.assertRegex(self.reload(hub), 'own.pem has no valid authority before [^ ;]*"')
         self.assertIsInstance(tls_peer.dial(self.world, self.port, "eu-1"), OSError)
@@ -264,12 +264,12 @@ class TrustOverTime(PartnersCase):
     def test_what_is_not_valid_yet_comes_into_use_by_itself(self):
         self.ca["eu"].make_list()
         hub = self.hub(self.link("eu", crl_file="eu-ca.crl"), self.link("ap"))
-        self.ca["eu"].revoke("eu-1")
         self.ca["eu"].make_list(start=DAY)
         self.ca["us"].issue("us-1", start=DAY)
         self.assertIn("is not valid before", self.reload(hub))
         self.partner("eu-1").await_link("us")  # by the certificate and the list before
-        self.ca["eu"].make_list(start=3)
+        self.ca["eu"].revoke("eu-1")
+        self.ca["eu"].make_list(start=DAY)  # its entries do not wait
         self.ca["us"].issue("us-1", start=3, end=100 * DAY)
         self.ca["ap"].issue("ap-1", start=3)
         self.reload(hub)
