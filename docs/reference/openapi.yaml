@@ -2671,7 +2671,7 @@ components:
             rtt_seconds: {type: [number, "null"], description: the round trip of the newest ping}
             last_error: {type: [string, "null"], description: the code of the error that ended the last connection}
             last_reason: {type: [string, "null"], description: "why the link is down, or its last connection ended"}
-            last_cause: {type: [string, "null"], description: "the [code](../tasks/network.md#error-codes) of `last_reason`"}
+            last_cause: {type: [string, "null"], description: "the [code](link-errors.md) of `last_reason`"}
             remedy: {type: [string, "null"], description: "what to do about a link that is down, silent or stalling, or cannot dial again"}
             far_certificate_ends_at:
               description: the expiry of the certificate that the partner last presented
