@@ -32,7 +32,16 @@ add_custom_command(OUTPUT ${manual_files}
     COMMAND mpreg-manual ${manual_folder} ${CMAKE_INSTALL_FULL_DOCDIR}
     DEPENDS mpreg-manual
     VERBATIM)
-add_custom_target(manual-pages ALL DEPENDS ${manual_files})
+# The page of admin routes comes from the OpenAPI description.
+set(routes_page ${manual_folder}/admin-routes.md)
+add_custom_command(OUTPUT ${routes_page}
+    COMMAND ${CMAKE_COMMAND} -E make_directory ${manual_folder}
+    COMMAND python3 tools/render_api.py docs/reference/openapi.yaml ${routes_page}
+    DEPENDS tools/render_api.py docs/reference/openapi.yaml
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+    VERBATIM)
+install(FILES ${routes_page} DESTINATION ${CMAKE_INSTALL_DOCDIR}/reference COMPONENT mpreg-bridge)
+add_custom_target(manual-pages ALL DEPENDS ${manual_files} ${routes_page})
 
 # What the pages refer to.
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT mpreg-bridge)

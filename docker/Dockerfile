@@ -25,7 +25,7 @@ COPY policies policies
 COPY src src
 COPY tests/bench/training tests/bench/training
 COPY tests/support tests/support
-COPY tools/layers.txt tools/layers.txt
+COPY tools/layers.txt tools/render_api.py tools/
 # The compile commands are those of the Debian packages; tests/package/image_build.py checks that.
 RUN cmake --preset release -DMPREG_PROFILE=ON -DBUILD_TESTING=OFF \
     && cmake --build --preset release -j "$(nproc)" \

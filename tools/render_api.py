@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""render_api.py [--check] - write docs/reference/admin-routes.md from docs/reference/openapi.yaml.
+"""render_api.py DESCRIPTION PAGE - write the manual's page of admin routes from the OpenAPI description. The build runs it.
 
-The page leaves out MPREG's monitoring pages, and what only siblings use. With --check, exit 1 if the page is not current.
+The page leaves out MPREG's monitoring pages, and what only siblings use.
 """
 from __future__ import annotations
 
@@ -14,11 +14,10 @@ import yaml  # type: ignore[import]
 
 Node = dict[str, Any]
 
-FOLDER = pathlib.Path(__file__).resolve().parent.parent / "docs/reference"
 INTRODUCTION = """\
 # Admin routes and fields
 
-`tools/render_api.py` makes this page from the [OpenAPI description](admin-api.md#openapi-description), which also has the monitoring pages
+This page is generated from the [OpenAPI description](admin-api.md#openapi-description), which also has the monitoring pages
 and the fields that only siblings use. [Admin interface](admin-api.md) explains access and the errors that routes have in common.
 
 ## Routes
@@ -130,16 +129,11 @@ class Page:
 
 
 def main(arguments: list[str]) -> int:
-    if arguments not in ([], ["--check"]):
+    if len(arguments) != 2:
         print(__doc__, file=sys.stderr)
         return 2
-    page = FOLDER / "admin-routes.md"
-    text = Page(yaml.safe_load((FOLDER / "openapi.yaml").read_bytes())).render()
-    if not arguments:
-        page.write_text(text, encoding="utf-8")
-    elif page.read_text(encoding="utf-8") != text:
-        print(f"docs/reference/{page.name} differs from openapi.yaml; run tools/render_api.py")
-        return 1
+    description, page = map(pathlib.Path, arguments)
+    page.write_text(Page(yaml.safe_load(description.read_bytes())).render(), encoding="utf-8")
     return 0
 
 

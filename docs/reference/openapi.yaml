@@ -1,4 +1,4 @@
-# The contract of the admin interface. After a change, run tools/render_api.py, which writes admin-routes.md.
+# The contract of the admin interface.
 openapi: 3.1.0
 info:
   title: Admin interface of mpreg-bridge and mpreg-node

@@ -57,6 +57,10 @@ def all_commands():
 
 
 class ManualTest(unittest.TestCase):
+    def test_the_build_renders_the_page_of_admin_routes(self):
+        for route in ("GET /v1/usage", "GET /v1/stability", "POST /v1/reload"):
+            self.assertIn(route, manual("admin-routes.md"))
+
     def test_every_verb_and_option_is_in_the_page_and_in_all_completions(self):
         seen = 0
         for command in all_commands():

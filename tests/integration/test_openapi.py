@@ -4,8 +4,6 @@ import http.client
 import http.server
 import json
 import re
-import subprocess
-import sys
 import threading
 import unittest
 import urllib.request
@@ -63,10 +61,6 @@ class DescriptionTest(unittest.TestCase):
         rows = re.findall(r'\.path = "([^"]+)"[^"]*\.for_siblings = true', source("routes/admin_bridge_routes.c"))
         for (_, route), operation in openapi.operations().items():
             self.assertEqual("x-forwarded-by-siblings" in operation, find_row(rows, route) in rows, route)
-
-    def test_the_reference_is_current(self):
-        done = subprocess.run([sys.executable, Path(ROOT, "tools/render_api.py"), "--check"], capture_output=True, text=True, check=False)
-        self.assertEqual((done.returncode, done.stdout + done.stderr), (0, ""))
 
 
 class ViolationsTest(unittest.TestCase):
