@@ -19,7 +19,6 @@
 #include "base/redact.h"
 #include "ctl/common/ctl_keys.h"
 #include "ctl/common/ctl_local.h"
-#include "ctl/common/ctl_tree.h"
 #include "host/http/http_curl.h"
 #include "host/loop/runtime.h"
 #include "host/system/whole_file.h"
@@ -353,7 +352,7 @@ advise(const struct ask *ask, const json_t *answer)
 static json_t *
 read_answer(struct ask *ask)
 {
-    json_t *json = ctl_tree_parse(buf_span(&ask->body));
+    json_t *json = admin_parse(buf_span(&ask->body));
     if (ask->ctl->http_status != NULL) {
         *ask->ctl->http_status = ask->status;
     }
