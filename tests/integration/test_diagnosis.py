@@ -23,7 +23,7 @@ class DiagnosisTest(HostsCase):
     def test_a_stopped_bridge_and_its_damaged_database_are_named(self):
         us = self.first_bridge("us").start()
         us.stop()
-        self.assertIn("bridge us-1 does not run", us.ctl("doctor", 2))  # the warning: it has no link
+        self.assertIn("bridge us-1 does not run", us.ctl("doctor --verbose", 2))  # the warning: it has no link
         with open(us.path("state/state.db"), "r+b") as database:
             database.write(b"damaged")
         Path(us.path("state/state.db-wal")).unlink(missing_ok=True)

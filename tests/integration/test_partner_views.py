@@ -149,7 +149,7 @@ class PartnerViews(HostsCase):
     def test_doctor_has_one_name_for_a_partner_and_only_the_clocks_of_connected_bridges(self):
         first, _ = self.add_partner("eu", 2)
         def assert_clocks_of(*bridges):
-            findings = self.us.shell("mpregctl doctor || true")
+            findings = self.us.shell("mpregctl doctor --verbose || true")
             self.assertNotIn("eu~", findings)
             self.assertIn("link eu: we accept", findings)
             self.assertEqual(re.findall(r"the clock of the partner's bridge of link (.*) agrees", findings),

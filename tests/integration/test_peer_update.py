@@ -207,7 +207,7 @@ class UpdatesOnHosts(HostsCase):
 
     def test_a_refused_certificate_is_named_and_its_old_authority_is_not_dropped(self):
         def doctor():
-            return self.us.shell("mpregctl doctor || true")
+            return self.us.shell("mpregctl doctor --verbose || true")
         self.issue_new()
         await_that("the doctor warns", lambda: "bridge eu-1 has not accepted our new certificate, or we refuse its own" in doctor())
         self.assertIn("accept each other on their open connection", doctor())

@@ -3,22 +3,10 @@
  * finding_groups.c - the functions of a link and direction that have the same fault, so that one alert covers the outage.
  *
  * Functions whose findings begin together share their group's alert, and their own alerts are its parts. A later one is another event.
- * Each group has a quota of findings that name a function. The functions beyond it share one finding.
  */
 #include <inttypes.h>
 
 #include "admin/views/admin_bridge.h"
-
-#define NAMED_MAX 5
-
-/* The functions of a group in one round. */
-struct group_notes {
-    uint32_t young, old;  /* that share the alert or may join it, by FINDINGS_TOGETHER_S */
-    uint32_t ended;       /* those of them that have recovered */
-    uint32_t open, quiet; /* that ask to be named, by whether they need attention */
-    bool has_unnamed;
-    struct finding unnamed; /* the first of the gravest beyond the quota */
-};
 
 /* Failed and refused calls raise the same alert. */
 static enum finding_kind
@@ -34,8 +22,7 @@ last_notes_of(const struct findings *findings, const struct finding *finding)
         .detail = span_from_text(finding->function.direction), .number = alert_kind_of(finding));
 }
 
-/* The finding shares its group's alert in the next round. */
-static void
+void
 finding_group_share(struct findings *findings, const struct finding *finding)
 {
     NOTE(findings, finding_notes, finding->subject, .number = alert_kind_of(finding))
@@ -49,7 +36,7 @@ may_share(const struct finding *finding)
            finding->rule == NULL;
 }
 
-static bool
+bool
 finding_group_is_sharing(const struct findings *findings, const struct finding *finding)
 {
     return may_share(finding) &&
@@ -72,7 +59,7 @@ finding_group_describe(
                                                  : "fail more often than usual");
 }
 
-static struct group_notes *
+struct group_notes *
 finding_group_notes(struct findings *findings, const struct finding *finding)
 {
     return NOTE(findings, group_notes, finding->link,
@@ -117,71 +104,5 @@ findings_join_group(struct findings *findings, const struct finding *finding, bo
     group->ended += finding->has_ended;
     if (shares || (last->young > 1 && last->old == 0)) {
         finding_group_share(findings, finding);
-    }
-}
-
-/* By function, link, and the rest of its group. */
-struct place_notes {
-    uint32_t rank; /* from 1 */
-};
-
-/* A function takes one place, although it has a finding for each provider whose breaker is open. */
-static bool
-take_place(struct findings *findings, const struct finding *finding, bool is_quiet)
-{
-    struct group_notes *group = finding_group_notes(findings, finding);
-    bool is_export = strcmp(finding->function.direction, "export") == 0;
-    struct place_notes *place = NOTE(findings, place_notes,
-        finding->function.name.size > 0 ? finding->function.name : finding->subject,
-        .detail = finding->link, .number = finding->kind * 4u + is_export * 2u + is_quiet);
-    if (place->rank == 0) {
-        place->rank = is_quiet ? ++group->quiet : ++group->open;
-    }
-    return place->rank <= (is_quiet ? FINDINGS_OF_KIND_MAX : NAMED_MAX);
-}
-
-bool
-findings_may_name(struct admin_bridge *admin, const struct finding *finding)
-{
-    struct findings *findings = &admin->alerts.findings;
-    struct group_notes *group = finding_group_notes(findings, finding);
-    /* A function that needs no attention takes no place from one that does. */
-    bool is_quiet = findings_is_silenced(admin, finding) || finding->has_ended ||
-                    findings_is_acknowledged(admin, finding);
-    bool has_place = take_place(findings, finding, is_quiet);
-    bool shares = finding_group_is_sharing(findings, finding);
-    /* An alert that fires already must not look resolved. */
-    if (has_place || findings_find_own_firing(admin, finding) != NULL) {
-        return true;
-    }
-    if (!is_quiet && (!group->has_unnamed || (group->unnamed.is_mild && !finding->is_mild))) {
-        group->has_unnamed = true;
-        group->unnamed = (struct finding){ .kind = finding->kind,
-            .link = round_notes_copy(&findings->notes, finding->link),
-            .is_mild = finding->is_mild,
-            .party = finding->party,
-            .party_link = round_notes_copy(&findings->notes, finding->party_link),
-            .function.direction = finding->function.direction };
-    }
-    /* The function stays with the group's alert when a place becomes free, as after an acknowledgement. */
-    if (shares || (!is_quiet && !findings_is_group_acknowledged(admin, finding))) {
-        finding_group_share(findings, finding);
-    }
-    return false;
-}
-
-void
-findings_report_unnamed(struct admin_bridge *admin)
-{
-    NOTES_EACH (group_notes, group, &admin->alerts.findings.notes.open) {
-        if (group->has_unnamed) {
-            struct finding finding = group->unnamed;
-            struct finding_group texts;
-            finding_group_describe(&finding, group->open, &texts);
-            finding.subject = span_from_text(texts.subject.text);
-            finding.cause = texts.cause.text;
-            finding.function.count = group->open;
-            findings_report(admin, &finding);
-        }
     }
 }

@@ -58,3 +58,12 @@ findings_has_recovered(
             .age_ns;
     return failure_age_ns >= FINDINGS_PRESENT_S * SEC_NS && success_age_ns < failure_age_ns;
 }
+
+const struct note_set *
+findings_shown(const struct findings *findings)
+{
+    if (findings->shown.is_incomplete) {
+        json_memory_fail();
+    }
+    return &findings->notes.last;
+}

@@ -489,12 +489,3 @@ findings_end_round(struct admin_bridge *admin)
     findings->shown = findings->next;
     findings->next = (struct finding_results){};
 }
-
-const struct note_set *
-findings_shown(const struct findings *findings)
-{
-    if (findings->shown.is_incomplete) {
-        json_memory_fail();
-    }
-    return &findings->notes.last;
-}

@@ -410,7 +410,7 @@ bool findings_is_group_acknowledged(
 bool findings_is_acknowledged(const struct admin_bridge *admin, const struct finding *finding);
 bool findings_is_silenced(const struct admin_bridge *admin, const struct finding *finding);
 
-/* finding_groups.c: whether to report this finding about one function. If not, the second function reports it together with others, last in the round. */
+/* finding_quota.c: whether to report this finding about one function. If not, the second function reports it together with others, last in the round. */
 bool findings_may_name(struct admin_bridge *admin, const struct finding *finding);
 void findings_report_unnamed(struct admin_bridge *admin);
 
@@ -421,6 +421,19 @@ struct finding_group {
     bool is_of_others; /* this function has recovered, and others have not */
 };
 
+/* The functions of a group in one round. */
+struct group_notes {
+    uint32_t young, old;  /* that share the alert or may join it, by FINDINGS_TOGETHER_S */
+    uint32_t ended;       /* those of them that have recovered */
+    uint32_t open, quiet; /* that ask to be named, by whether they need attention */
+    bool has_unnamed;
+    struct finding unnamed; /* the first of the gravest beyond the quota */
+};
+
+/* finding_groups.c. A finding that shares its group's alert does so in the next round. */
+void finding_group_share(struct findings *findings, const struct finding *finding);
+bool finding_group_is_sharing(const struct findings *findings, const struct finding *finding);
+struct group_notes *finding_group_notes(struct findings *findings, const struct finding *finding);
 void finding_group_describe(
     const struct finding *finding, uint32_t function_count, struct finding_group *group);
 /* false: the finding's alert is its own. */

@@ -117,19 +117,6 @@ find_unnamed_fault(
     return has_expired_list(admin, link) || is_named ? NULL : find_file_fault(admin, link);
 }
 
-struct finding_code
-finding_code_of(enum conn_cause cause, bool is_far)
-{
-    enum finding_side side =
-        is_far || cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER ? SIDE_OURS : SIDE_PARTNER;
-    if (cause == CONN_CAUSE_UNTRUSTED || cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER) {
-        return (struct finding_code){ CAUSE_UNTRUSTED, side };
-    }
-    return conn_cause_is_invalid_certificate(cause)
-               ? (struct finding_code){ CAUSE_INVALID_CERTIFICATE, side }
-               : (struct finding_code){};
-}
-
 static bool
 is_ended_far(const struct link_session_stats *stats)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* findings_table.c - one row for each kind of finding. After a change, run tools/render_findings.py. */
 #include "admin/health/findings.h"
+#include "host/link/link_remedy.h"
 
 #define CLUSTER     "the-cluster-cannot-use-a-bridge"
 #define NOT_READY   "a-bridge-is-down-or-not-ready"
@@ -244,4 +245,17 @@ finding_row(enum finding_kind kind)
 {
     CHECK(kind <= FINDING_UNKNOWN && rows[kind].id != NULL && rows[kind].party != PARTY_OF_ROW);
     return &rows[kind];
+}
+
+struct finding_code
+finding_code_of(enum conn_cause cause, bool is_far)
+{
+    enum finding_side side =
+        is_far || cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER ? SIDE_OURS : SIDE_PARTNER;
+    if (cause == CONN_CAUSE_UNTRUSTED || cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER) {
+        return (struct finding_code){ CAUSE_UNTRUSTED, side };
+    }
+    return conn_cause_is_invalid_certificate(cause)
+               ? (struct finding_code){ CAUSE_INVALID_CERTIFICATE, side }
+               : (struct finding_code){};
 }

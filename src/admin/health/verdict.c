@@ -202,7 +202,6 @@ add_topics(struct reason *text, const struct finding_item *lead, size_t count)
 {
     const char *link = lead->link;
     static const char *const verbs[2][2] = { { "are", "were" }, { "may be", "may have been" } };
-    enum finding_kind kind = lead->kind;
     if (is(lead->origin, "")) {
         /*
          * Say "stopped" for publications that a rule denies, since LOST in `mpregctl topics` does not count them. A partner reports
@@ -210,10 +209,10 @@ add_topics(struct reason *text, const struct finding_item *lead, size_t count)
          */
         reason_add(text, "Publications%s%s %s %s", link[0] == '\0' ? "" : " over link ", link,
             verbs[lead->is_uncertain][lead->has_stopped],
-            kind == FINDING_TWO_CARRIERS             ? "doubled"
-            : kind == FINDING_TOPICS_STOPPED         ? "stopped"
-            : kind == FINDING_PARTNER_TOPICS_FAILING ? "lost or stopped"
-                                                     : "lost");
+            lead->kind == FINDING_TWO_CARRIERS             ? "doubled"
+            : lead->kind == FINDING_TOPICS_STOPPED         ? "stopped"
+            : lead->kind == FINDING_PARTNER_TOPICS_FAILING ? "lost or stopped"
+                                                           : "lost");
     } else if (count == 1) {
         reason_add(text, "Topic %s of %s does not arrive", flow_of(lead), lead->origin);
     } else {
@@ -453,21 +452,6 @@ add_detail(struct reason *text, const struct finding_item *cause, size_t functio
     }
 }
 
-/* Callers may see no fault at all during such an outage, so the verdict names them whatever its lead is. */
-static void
-add_stale_answers(
-    struct reason *text, const struct finding_item *findings, const struct finding_item *cause)
-{
-    EACH (finding, findings) {
-        if (finding->kind == FINDING_STALE_ANSWERS) {
-            if (finding != cause) {
-                reason_add(text, "%s. ", finding->cause);
-            }
-            return;
-        }
-    }
-}
-
 /*
  * The harm of the first function or topic that is no part of the lead's event, that no outage explains, and that reads
  * differently from `said`. Empty: there is none.
@@ -545,7 +529,14 @@ describe_problem(const struct finding_item *findings, const struct finding_item 
     const struct reason other = describe_other_harm(findings, lead, text.text);
     add_since(&text, extent.since, harmed->has_stopped, now);
     reason_add(&text, ". ");
-    add_stale_answers(&text, findings, cause);
+    /* Callers may see no fault at all during such an outage, so the verdict names stale answers whatever its lead is. */
+    const struct finding_item *stale = findings;
+    while (stale != NULL && stale->kind != FINDING_STALE_ANSWERS) {
+        stale = stale->next;
+    }
+    if (stale != NULL && stale != cause) {
+        reason_add(&text, "%s. ", stale->cause);
+    }
     add_party(&text, findings, cause);
     add_detail(&text, cause, extent.function_count, messages);
     if (other.text[0] != '\0') {
