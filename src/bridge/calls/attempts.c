@@ -131,7 +131,6 @@ attempts_took_other_ways(
         const struct rib_import *tried =
             rib_find_import(bridge->rib, attempt->session, attempt->route_id);
         if (attempt->outcome != ATTEMPT_DECLINED || tried == NULL ||
-            tried->announced_id != import->announced_id ||
             text_list_equal(
                 &kept_attributes(&tried->in)->path, &kept_attributes(&import->in)->path)) {
             return false;

@@ -56,7 +56,7 @@ struct attempt *attempts_find_open(const struct bridge *bridge, const struct cal
 bool attempts_were_refused(const struct bridge *bridge, const struct call *call,
     const struct rib_import *import, uint64_t classes);
 
-/* Whether a hub has declined the call only for other ways of the import's route. */
+/* Whether a hub has declined the call only for other paths than the import's, of any version. */
 bool attempts_took_other_ways(
     const struct bridge *bridge, const struct call *call, const struct rib_import *import);
 

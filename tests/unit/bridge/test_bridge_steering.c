@@ -67,7 +67,7 @@ TEST(a_new_weight_or_origin_prunes_nothing_at_a_site)
     ck_assert_uint_eq(count_prunes(), 0);
 }
 
-TEST_LOOP(a_call_leaves_a_way_that_has_just_broken, 0, 3)
+TEST_LOOP(a_call_leaves_a_way_that_has_just_broken, 0, 4)
 {
     open_world(AP_EXPORT, false);
     set_rules(HUB_IMPORT, FROM("ap", "weight: 1000"));
@@ -75,7 +75,7 @@ TEST_LOOP(a_call_leaves_a_way_that_has_just_broken, 0, 3)
                            : _i == 2 ? REJECT("tags: {any: red}")
                                      : "");
     world_provide(0, plain, true);
-    world_provide(AT_AP, _i == 0 ? plain : staging, true);
+    world_provide(AT_AP, _i == 0 ? plain : _i == 3 ? newer : staging, true);
     world_cut_ap();
     call_often(10);
     ck_assert_uint_eq(served[0], 10);
