@@ -219,11 +219,13 @@ class Reader:
             time.sleep(self.yield_seconds())
 
     def apply(self, after: int, batch: Batch) -> bool:
-        """Process the answer to events(after) from the cursor on, for about a second. False: it stopped at an event that failed."""
-        lines = batch["lines"].splitlines()
+        """Process the answer to events(after) from the cursor on, for about a second. False: go on only after `pause`."""
+        lines, start = batch["lines"].splitlines(), self.cursor()
         marks = dict(enumerate(batch.get("marks", "").split(" "), after))
         with defer_stop() as stop, transaction(self.db), refuse_commits(self.db):
-            start = cursor = self.cursor()
+            if (cursor := self.cursor()) != start:  # another process is at work. Taking turns with it would lock other writers out
+                self.pause = COMMIT_SECONDS
+                return False
             if batch["first"] != after + 1 and cursor == after:
                 raise CursorLost(f"the cursor is {after}, but {self.function} goes on with event {batch['first']}")
             if batch["first"] != after + 1 or not after <= cursor <= after + len(lines):
@@ -241,7 +243,7 @@ class Reader:
         return succeeded
 
     async def catch_up(self, client: Any) -> bool:
-        """Process all events that the supplier has. The next batch travels meanwhile. False: it stopped at an event that failed."""
+        """Process all events that the supplier has. The next batch travels meanwhile. False: go on only after `pause`."""
         after = self.cursor()
         batch = await receive(client.call(self.function, after, self.size))
         while (end := after + len(batch["lines"].splitlines())) < batch["last"]:
@@ -251,6 +253,7 @@ class Reader:
                 await asyncio.sleep(0)  # lets the task send its call
                 if not await self.apply_whole(after, end, batch):
                     return False
+                await asyncio.sleep(self.yield_seconds())
                 after = self.cursor()  # differs from `end` if another process of this service was faster
                 batch = await receive(following if after == end else client.call(self.function, after, self.size))
             finally:
@@ -260,6 +263,7 @@ class Reader:
     async def apply_whole(self, after: int, end: int, batch: Batch) -> bool:
         while (succeeded := self.apply(after, batch)) and batch["first"] - 1 == after <= self.cursor() < end:
             await asyncio.sleep(YIELD_SECONDS)
+            self.yielded_at = time.monotonic()
         return succeeded
 
     async def follow(self, client: Any, topic: str) -> None:

@@ -4,6 +4,7 @@
 With `replay` in the place of the URL, it tries the events of outbox_failed again, and exits with 1 if some still fail.
 """
 import asyncio
+import fcntl
 import json
 import os
 import sys
@@ -32,7 +33,6 @@ def make_client() -> Any:
 
 async def rebuild(reader: outbox.Reader) -> None:
     """Take the missing orders from the supplier's list, in place of events that it no longer has."""
-    lost_cursor = reader.cursor()
     async with make_client() as client:
         state = await asyncio.wait_for(client.call("orders.list"), outbox.CALL_SECONDS)
     query = "SELECT 1 FROM handled WHERE key = :key UNION SELECT 1 FROM outbox_failed WHERE json_extract(event, '$.key') = :key"
@@ -43,8 +43,7 @@ async def rebuild(reader: outbox.Reader) -> None:
                 return
         await asyncio.sleep(reader.yield_seconds())
     with outbox.transaction(db):
-        if reader.cursor() == lost_cursor:  # or else another process of this service has rebuilt meanwhile
-            reader.seek(state["last_event"], state.get("last_mark", ""))
+        reader.seek(state["last_event"], state.get("last_mark", ""))
 
 
 async def main() -> None:
@@ -56,8 +55,12 @@ async def main() -> None:
         try:
             await reader.run(make_client, "orders.changed.*")
         except outbox.CursorLost as lost:
-            error, = await asyncio.gather(rebuild(reader), return_exceptions=True)
-            print(f"{lost}; after rebuilding it is {reader.cursor()}", error or "", file=sys.stderr)
+            lost_cursor = reader.cursor()
+            with open(f"{name}.rebuilding", "w") as lock:  # two processes with different lists would handle an order twice
+                fcntl.flock(lock, fcntl.LOCK_EX)
+                if reader.cursor() == lost_cursor:
+                    error, = await asyncio.gather(rebuild(reader), return_exceptions=True)
+                    print(f"{lost}; after rebuilding it is {reader.cursor()}", error or "", file=sys.stderr)
             await asyncio.sleep(reader.pause or outbox.RETRY_SECONDS)
 
 

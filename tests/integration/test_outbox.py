@@ -193,6 +193,20 @@ class OutboxTest(unittest.TestCase):
         self.error_of = lambda event: None
         self.assertEqual((asyncio.run(self.reader.catch_up(self)), self.handled()), (True, [1, 2, 3, 4, 5, 6]))
 
+    def test_a_reader_that_has_waited_for_another_process_leaves_the_backlog_to_it(self):
+        self.add("a", "b")
+        answer, begin = self.fetch(), outbox.transaction
+
+        def begin_second(db):
+            self.reader.seek(1)
+            return begin(db)
+
+        with mock.patch.object(outbox, "transaction", begin_second):
+            self.assertFalse(self.reader.apply(*answer))
+        self.assertEqual((self.handled(), self.reader.pause), ([], outbox.COMMIT_SECONDS))
+        self.assertTrue(self.reader.apply(*answer))
+        self.assertEqual(self.handled(), ["b"])
+
     def test_catching_up_continues_where_another_process_has_stopped(self):
         async def call(*arguments):
             if not self.calls:
