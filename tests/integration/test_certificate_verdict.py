@@ -225,6 +225,10 @@ class Verdict(InitCase):
             self.check(host, 0)
             self.assertEqual(host.read("ap-1.pem") == before, code == 1)
         self.assertEqual(os.stat(host.path("ap-1.pem")).st_mode & 0o007, 0)
+        host.shell("mv ap-1.pem signed.pem")
+        self.world.write(f"{host.name}/bridge.yaml", config.replace("ap-1.pem", "signed.pem"))
+        host.ctl(command, 1)
+        self.check(host, 0)
 
 
 class Trust(InitCase):

@@ -164,7 +164,8 @@ keeps_link_files(const struct config_bridge *config, const struct tls_issue_file
                    (!whole_file_is_same(cert_file, files->cert_file) ||
                        ctl_problems_check_certificate(config,
                            (struct tls_verdict_bridge){ .destination = cert_file }, new_cert_file,
-                           new_key_file, reason));
+                           whole_file_is_same(key_file, cert_file) ? new_cert_file : new_key_file,
+                           reason));
     }
     return can_work;
 }
@@ -226,6 +227,7 @@ issue(const struct cert *cert)
                                       access(beside.text, F_OK) == 0
                                   ? beside.text
                                   : ctl_local_config_file(cert->ctl);
+    const bool is_new = access(files[2].text, F_OK) != 0 && access(files[3].text, F_OK) != 0;
     const struct tls_issue_request request = {
         .ca_cert_file = files[0].text,
         .ca_key_file = files[1].text,
@@ -239,7 +241,7 @@ issue(const struct cert *cert)
         .files = { .cert_file = files[2].text,
             .key_file = files[3].text,
             .force = cert->force,
-            .may_replace = access(files[2].text, F_OK) == 0 ? may_replace : NULL,
+            .may_replace = is_new ? NULL : may_replace,
             .owner = config_file },
     };
     if (!tls_issue_create_certificate(&request, &reason)) {

@@ -8,8 +8,10 @@
 #include <openssl/pem.h>
 
 #include "base/ascii.h"
+#include "base/minmax.h"
 
 #define BEGIN "-----B"
+#define MARK  "\xef\xbb\xbf"
 
 /* The first line of `openssl crl -text`, which may be saved without its list. */
 #define HEADING "Certificate Revocation List (CRL):"
@@ -19,10 +21,18 @@ constexpr size_t ENCODED_SIZE_MIN = 60;
 
 /* ---- What OpenSSL has passed over ---- */
 
+/* The offset of `part`, or the size of `text`. */
+static size_t
+find(struct span text, const char *part)
+{
+    const uint8_t *at = text.size > 0 ? memmem(text.data, text.size, part, strlen(part)) : NULL;
+    return at == NULL ? text.size : (size_t)(at - text.data);
+}
+
 static bool
 contains(struct span text, const char *part)
 {
-    return text.size > 0 && memmem(text.data, text.size, part, strlen(part)) != NULL;
+    return find(text, part) < text.size;
 }
 
 /* Whether the line has a long run of base64. It must have both cases, which a digest in hexadecimal has not. */
@@ -121,27 +131,42 @@ take_part(struct tls_pem *pem, const char *label, struct span der)
     pem->has_unread |= der.size > 0;
 }
 
-static void
-take_parts(struct tls_pem *pem, BIO *reader, struct span rest)
+/*
+ * As much of `text` as OpenSSL gets for one part. It would read a part that is cut up to the end of the next one,
+ * whose revocations must apply. And it skips a UTF-8 mark only where it begins to read.
+ */
+static struct span
+limit_to_one_part(struct span text)
+{
+    const bool begins =
+        span_starts_with(text, SPAN(BEGIN)) || span_starts_with(text, SPAN(MARK BEGIN));
+    const size_t first = begins ? 0 : min_u64(find(text, "\n" BEGIN) + 1, text.size);
+    const size_t second = first + find(span_after(text, first), "\n" BEGIN);
+    return span_part(text, 0, min_u64(find(span_part(text, 0, second), "\n" MARK) + 1, text.size));
+}
+
+/* Returns the number of bytes that it has used. */
+static size_t
+read_part(struct tls_pem *pem, struct span text)
 {
     char *label = NULL;
     char *header = NULL;
     unsigned char *data = NULL;
     long size = 0;
+    BIO *reader = BIO_new_mem_buf(text.data, (int)text.size);
     ERR_clear_error();
-    while (PEM_read_bio(reader, &label, &header, &data, &size) == 1) {
-        const size_t read_size = rest.size - BIO_ctrl_pending(reader);
-        pem->has_unread |= !is_plain(span_part(rest, 0, read_size), label);
-        rest = span_after(rest, read_size);
+    if (reader != NULL && PEM_read_bio(reader, &label, &header, &data, &size) == 1) {
+        text.size -= BIO_ctrl_pending(reader);
         take_part(pem, label, span_from(data, (size_t)size));
-        OPENSSL_free(label);
-        OPENSSL_free(header);
-        OPENSSL_clear_free(data, (size_t)size);
-        ERR_clear_error();
+    } else {
+        pem->is_damaged |= ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE;
     }
-    /* A good file ends with no further part. */
-    pem->is_damaged |= ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE;
-    pem->has_unread |= !is_plain(rest, NULL);
+    pem->has_unread |= !is_plain(text, label);
+    OPENSSL_free(label);
+    OPENSSL_free(header);
+    OPENSSL_clear_free(data, (size_t)size);
+    BIO_free(reader);
+    return text.size;
 }
 
 struct tls_pem
@@ -153,13 +178,8 @@ tls_pem_parse(struct span content)
         /* What follows must be PEM. A few bytes would pass for words, but are a list that is cut. */
         pem.has_unread = content.size > 0 && !contains(content, BEGIN);
     }
-    if (!pem.is_damaged && content.size > 0) {
-        BIO *reader = BIO_new_mem_buf(content.data, (int)content.size);
-        pem.is_damaged = reader == NULL;
-        if (reader != NULL) {
-            take_parts(&pem, reader, content);
-        }
-        BIO_free(reader);
+    while (pem.certificates != NULL && pem.lists != NULL && content.size > 0) {
+        content = span_after(content, read_part(&pem, limit_to_one_part(content)));
     }
     pem.has_unread |= pem.is_damaged;
     ERR_clear_error();

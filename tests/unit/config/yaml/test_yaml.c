@@ -195,13 +195,11 @@ TEST_LOOP(utf16_is_read, 0, COUNT_OF(utf16_cases))
     yaml_doc_free(doc);
 }
 
-TEST(half_characters_of_utf16_are_replaced)
+TEST(half_characters_of_utf16_are_refused)
 {
     const struct span halves = { (const uint8_t *)"\xff\xfe\x34\xd8x\0\x1e\xdd\x34\xd8z", 11 };
-    struct yaml_doc *doc = yaml_load_text("t.yaml", halves, NULL, &errors);
-    ck_assert_ptr_nonnull(doc);
-    ck_assert_str_eq(yaml_doc_root(doc)->text, "\ufffdx\ufffd\ufffd\ufffd");
-    yaml_doc_free(doc);
+    ck_assert_ptr_null(yaml_load_text("t.yaml", halves, NULL, &errors));
+    ck_assert_uint_eq(errors.count, 1);
 }
 
 #define LOOK  "check the indentation, and look for a quote or bracket that is not closed\n"

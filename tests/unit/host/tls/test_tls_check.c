@@ -274,7 +274,7 @@ static const struct form_case {
     { "a certificate in DER", "%l", .reading = UNREAD },
     { "UTF-16", "%C", .reading = UNREAD, .is_utf_16 = true },
     { "UTF-16 behind UTF-8", "%C%C", .list_count = 1, .reading = UNREAD, .is_utf_16 = true },
-    { "a mark behind words", "%Cwords\n\xef\xbb\xbf%C%C", .list_count = 2, .reading = UNREAD },
+    { "a mark behind words", "%Cwords\n\xef\xbb\xbf%C%C", .list_count = 3 },
     { "indented", "%L  %C", "\n-----END X509", "\n  -----END X509", 1, .reading = UNREAD },
     { "behind other words", "%Lcrl  %C", .certificate_count = 1, .reading = UNREAD },
     { "CR alone, behind a comment", "# a list\n%C", "\n", "\r", .reading = UNREAD },
@@ -284,6 +284,8 @@ static const struct form_case {
     { "a list with the label of a certificate", "%C", "X509 CRL", "CERTIFICATE",
         .reading = DAMAGED },
     { "no line end between the parts", "%C%C", "-----\n-----", "----------", .reading = DAMAGED },
+    { "behind a list that is cut", "-----BEGIN X509 CRL-----\nMIIB\n%C", .list_count = 1,
+        .reading = DAMAGED },
     { "no END", "%L%C", "-----END X509 CRL-----\n", "", 1, .reading = DAMAGED },
 };
 
