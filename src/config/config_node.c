@@ -108,7 +108,7 @@ static const struct yaml_key function_keys[] = {
     YAML_NUMBER(struct config_function, processes, "processes", .fallback = "1", .min = 1,
         .max = WORKER_PROCESSES_MAX),
     YAML_NUMBER(struct config_function, concurrency, "concurrency", .min = 1,
-        .max = WORKER_CONCURRENCY_MAX),
+        .max = WORKER_CONCURRENCY_MAX, .omit_absent = true),
     YAML_TEXTS(struct config_function, resources, resource_count, "resources", .names_item = true,
         .or_one = true, .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label),
     YAML_TEXTS(struct config_function, tags, tag_count, "tags", .or_one = true,
@@ -126,8 +126,8 @@ static const struct yaml_key worker_keys[] = {
     YAML_TEXT(struct config_worker, directory, "directory", .names_item = true),
     YAML_NUMBER(struct config_worker, processes, "processes", .fallback = "1", .min = 1,
         .max = WORKER_PROCESSES_MAX),
-    YAML_NUMBER(
-        struct config_worker, concurrency, "concurrency", .min = 1, .max = WORKER_CONCURRENCY_MAX),
+    YAML_NUMBER(struct config_worker, concurrency, "concurrency", .min = 1,
+        .max = WORKER_CONCURRENCY_MAX, .omit_absent = true),
 };
 static const struct yaml_shape worker_shape =
     YAML_SHAPE(struct config_worker, worker_keys, "this worker", .on_reload = YAML_LIVE);

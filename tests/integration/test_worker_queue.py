@@ -25,6 +25,19 @@ for count, line in enumerate(sys.stdin, 1):
         break
 """
 
+# Reads on while its jobs wait for their files. It notes that it still runs 3 s after the end of its input.
+THREADED = """import json, os, sys, threading, time
+def run(call):
+    while not os.path.exists(call["args"][0]):
+        time.sleep(0.02)
+    open(call["args"][0] + ".reached", "w").close()
+    print(json.dumps({"id": call["id"], "result": None}), flush=True)
+for line in sys.stdin:
+    threading.Thread(target=run, args=[json.loads(line)]).start()
+time.sleep(3)
+open("outlived", "w").close()
+"""
+
 
 class ConcurrencyTest(PoolCase):
     def test_short_calls_pass_a_long_one(self):
@@ -64,6 +77,16 @@ class ConcurrencyTest(PoolCase):
             self.assertEqual(client.finish(call)["r"]["result_of_call"], "old")
         self.assertFalse(os.path.exists(self.world.path("dropped.reached")))
 
+    def test_a_silent_process_stays_a_finding_after_it_was_replaced(self):
+        self.start()
+        self.await_states("up")
+        self.time_out("wait stuck")
+        self.write_code("newer")
+        self.ctl(0, "reload")
+        self.await_states("silent", "up")
+        self.world.open_gate("stuck")
+        self.await_states("up")
+
     def test_a_call_waits_for_a_busy_process_and_not_at_a_silent_one(self):
         self.start({"processes": 2, "concurrency": 2})
         self.await_states("up", "up")
@@ -96,6 +119,21 @@ class ConcurrencyTest(PoolCase):
 
 
 class EndTest(PoolCase):
+    def test_a_deployment_lets_an_event_loop_finish_the_jobs_whose_callers_have_given_up(self):
+        self.world.write("f.py", THREADED)
+        self.start()
+        self.await_states("up")
+        for job in ("first", "second"):
+            self.time_out(job)
+        self.write_code("newer")
+        self.ctl(0, "reload")
+        await_that("the old process has outlived the time to end", lambda: os.path.exists(self.world.path("outlived")))
+        self.await_states("draining", "up")
+        for job in ("first", "second"):
+            self.world.open_gate(job)
+            self.await_reached(job)
+        self.await_states("up")
+
     def start_noting(self, function, calls=0, names=""):
         self.world.write("f.py", NOTING.format(calls=calls))
         self.world.write("runs", "")
@@ -137,6 +175,14 @@ class EndTest(PoolCase):
         random.Random(1).shuffle(arguments)
         self.assertEqual(self.call_all(arguments), [argument for argument in arguments if "crash" in argument])
         self.assertEqual(sorted(self.runs()), sorted(arguments))
+
+    def test_a_line_that_is_too_long_for_the_program_ends_only_two_processes(self):
+        self.world.write("f.py", 'import sys\nsys.stdin.buffer.readline(1000)\nopen("runs", "a").write("x")\nsys.exit(3)')
+        self.start()
+        with self.node.client() as client:
+            self.assertIn("WorkerDied", json.dumps(client.finish(client.begin_call("f", "x" * 500_000))))
+        with open(self.world.path("runs")) as runs:
+            self.assertEqual(runs.read(), "xx")
 
     def test_an_idempotent_call_is_repeated_once(self):
         self.start_noting({"processes": 2, "concurrency": 1, "tags": ["idempotent"]})

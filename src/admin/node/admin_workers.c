@@ -30,7 +30,7 @@ static struct worker_status
 status_of(const struct worker_pool *pool, uint32_t process)
 {
     struct worker_status status = worker_status(pool->processes[process]);
-    if (pool->phase != POOL_IN_USE) {
+    if (pool->phase != POOL_IN_USE && status.state != WORKER_SILENT) {
         status.state = pool->phase == POOL_TRIAL ? WORKER_STARTING : WORKER_DRAINING;
     }
     return status;

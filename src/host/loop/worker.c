@@ -316,6 +316,16 @@ has_work(const struct worker *worker)
                                      : !worker_input_is_awaited(&worker->input, worker->child.pid);
 }
 
+static void
+discount_abandoned(struct worker *worker)
+{
+    for (struct list *link = worker->open.prev; worker->abandoned_count > 0; link = link->prev) {
+        struct worker_call *call = CONTAINER_OF(link, struct worker_call, link);
+        worker->abandoned_count -= call->is_abandoned;
+        call->is_abandoned = false;
+    }
+}
+
 /* It waits for input, so it has skipped its cancelled calls. They stay open, in case it has a queue of its own. */
 static void
 note_idle(struct worker *worker)
@@ -324,11 +334,7 @@ note_idle(struct worker *worker)
         !worker->told.wants_cancellations &&
         worker_silence_has_timed_out(&worker->silence, loop_now_ns(worker));
     worker_silence_note_idle(&worker->silence);
-    for (struct list *link = worker->open.prev; worker->abandoned_count > 0; link = link->prev) {
-        struct worker_call *call = CONTAINER_OF(link, struct worker_call, link);
-        worker->abandoned_count -= call->is_abandoned;
-        call->is_abandoned = false;
-    }
+    discount_abandoned(worker);
 }
 
 static void
@@ -367,6 +373,12 @@ on_watch(uv_timer_t *timer)
     } else if (has_work(worker)) {
         /* Counted in checks, so that a pause of the node or its host does not count. */
         worker->silence.owed_ns += WATCH_MS * MS_NS;
+        /* Only a further call can show whether a process that /proc hides has skipped the others. */
+        if (worker->abandoned_count > 0 && worker_input_is_empty(&worker->input) &&
+            worker_silence_has_timed_out(&worker->silence, loop_now_ns(worker)) &&
+            child_check_reading(worker->child.pid, worker->input.read_end) == CHILD_IS_HIDDEN) {
+            discount_abandoned(worker);
+        }
     } else {
         note_idle(worker);
         if (worker->has_started) {
@@ -406,7 +418,12 @@ drop_pipes(struct worker *worker)
     worker->pipes_open = false;
     const uint64_t read_size = worker_input_close(&worker->input);
     LIST_EACH (struct worker_call, call, &worker->open, link) {
-        call->may_have_begun = worker_line_was_read(&call->line, read_size);
+        /* A line that is too long for the program would end one process after the other. */
+        const bool is_cut =
+            call->line.end != 0 && call->line.end - call->line.bytes.size < read_size;
+        call->may_have_begun =
+            worker_line_was_read(&call->line, read_size) || (is_cut && call->was_cut);
+        call->was_cut |= is_cut;
     }
     close_handle(worker, (uv_handle_t *)&worker->input.pipe);
     close_handle(worker, (uv_handle_t *)&worker->out);
@@ -764,9 +781,17 @@ worker_load(const struct worker *worker, uint32_t concurrency)
 }
 
 bool
-worker_is_idle(const struct worker *worker)
+worker_wind_down(struct worker *worker)
 {
     bool has_dropped_all = worker->calls.awaited == 0 && worker->silence.last_call == 0 &&
                            loop_now_ns(worker) >= worker->cancelled_until_ns;
-    return list_empty(&worker->open) || has_dropped_all;
+    if (!list_empty(&worker->open) && has_dropped_all && !worker->leaving) {
+        /* Only the process knows whether it has skipped these calls or still runs them. */
+        worker->leaving = true;
+        close_handle(worker, (uv_handle_t *)&worker->input.pipe);
+        if (worker->config.host->hang_time_ns > 0) {
+            arm(worker, kill_now, worker->config.host->hang_time_ns);
+        }
+    }
+    return list_empty(&worker->open);
 }

@@ -142,7 +142,10 @@ constexpr uint64_t WORKER_LOAD_AWAY = UINT64_C(1) << 36; /* see WORKER_AWAITED_P
 /* Lower is better for a new call. A `concurrency` of 0 is no limit. */
 uint64_t worker_load(const struct worker *worker, uint32_t concurrency);
 
-/* Each call has ended, or has expired and was dropped by the process. */
-bool worker_is_idle(const struct worker *worker);
+/*
+ * Whether a replaced process has no calls left. If it waits for input and has only expired ones, its input is closed,
+ * so that it ends once it is done.
+ */
+bool worker_wind_down(struct worker *worker);
 
 #endif

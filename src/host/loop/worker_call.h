@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* worker_call.h - a call on its way through a pool: it waits there (workers.c), is open at a process (worker.c), or has failed. */
+/* worker_call.h - a call on its way through a pool: it waits there (worker_queue.c), is open at a process (worker.c), or has failed. */
 #ifndef HOST_LOOP_WORKER_CALL_H
 #define HOST_LOOP_WORKER_CALL_H
 
@@ -15,6 +15,7 @@ struct worker_call {
     bool is_repeatable;     /* idempotent, and no process has begun it before */
     bool is_abandoned;      /* cancelled, and its process may still run it */
     bool may_have_begun;    /* set when its process has ended */
+    bool was_cut;           /* a process has ended after reading some of it */
     const char *error_type; /* once it has failed */
     char message[WORKER_ERROR_SIZE];
 };

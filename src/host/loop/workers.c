@@ -99,7 +99,7 @@ static void
 stop_processes(struct workers *workers, struct worker_pool *pool, bool stops_all)
 {
     for (uint32_t i = pool->process_count; i-- > 0;) {
-        if (stops_all || worker_is_idle(pool->processes[i])) {
+        if (stops_all || worker_wind_down(pool->processes[i])) {
             workers->former_restarts += worker_status(pool->processes[i]).restarts;
             worker_stop(pool->processes[i]);
             pool->processes[i] = pool->processes[--pool->process_count];
