@@ -5,7 +5,7 @@ import json
 import signal
 import sqlite3
 import time
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 from browser import Browser
@@ -27,7 +27,7 @@ def events(bridge, options):
 
 
 def iso(milliseconds):
-    return datetime.fromtimestamp(milliseconds / 1000, timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
+    return datetime.fromtimestamp(milliseconds / 1000, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 class StabilityCase(HostsCase):
