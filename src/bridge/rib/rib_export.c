@@ -13,24 +13,6 @@
 
 /* Exports. */
 
-static void
-note_rules(struct rib_export *exported)
-{
-    const struct rib_slot *first = rib_first_slot(exported);
-    exported->merge = first->merge;
-    exported->rule = first->rule.index;
-    exported->policy_number = first->rule.policy_number;
-    exported->has_several_rules = exported->has_several_offers = false;
-    const struct rib_offer *offer = NULL;
-    LIST_EACH (const struct rib_slot, slot, &exported->slots, in_export) {
-        exported->has_several_rules |=
-            !span_equal(slot->rule_id, first->rule_id) && rib_slot_is_listed(slot);
-        exported->has_several_offers |=
-            offer != NULL && slot->service->offer != NULL && slot->service->offer != offer;
-        offer = offer == NULL ? slot->service->offer : offer;
-    }
-}
-
 /* Keep what is announced. The descriptions in its spec get the exported name. */
 static bool
 keep_renamed(struct rib *rib, struct kept *kept, const struct advertisement *out,
@@ -214,18 +196,6 @@ export_add(struct rib *rib, uint32_t link, const struct rib_slot *slot, uint64_t
     return exported;
 }
 
-static bool
-lacks_worker(const struct rib_export *exported)
-{
-    LIST_EACH (const struct rib_slot, slot, &exported->slots, in_export) {
-        if (slot->service->state == PROVIDER_READY &&
-            !kept_attributes(&slot->service->facts)->lacks_worker) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* Announce what the export's slots say now, by the same number. `old` may be freed. */
 static void
 export_rewrite(struct rib *rib, struct rib_export *old)
@@ -235,11 +205,9 @@ export_rewrite(struct rib *rib, struct rib_export *old)
     struct advertisement out;
     struct arena scratch;
     const bool was_complete = !old->omits_classes;
-    note_rules(old);
+    rib_list_rules(old);
     arena_init(&scratch, rib->config.mem);
-    bool is_listed = rib_list_classes(rib, old, &scratch, &out);
-    out.lacks_worker = lacks_worker(old);
-    if (is_listed &&
+    if (rib_list_classes(rib, old, &scratch, &out) &&
         !(rib_kept_equal(&old->out, &out) &&
             span_equal(identity_name(old->source), identity_name(first->facts.identity)))) {
         exported = export_create(rib, old->link, old->route_id, &out, first);
@@ -257,7 +225,7 @@ export_rewrite(struct rib *rib, struct rib_export *old)
     }
     exported->restrictions = old->restrictions;
     exported->omits_classes = old->omits_classes;
-    note_rules(exported);
+    rib_list_rules(exported);
     /* The partner stores answers by the old terms until it hears of the change, so that cannot wait. */
     bool is_urgent = kept_attributes(&old->out)->cache.is_allowed;
     export_replace(rib, old, exported);

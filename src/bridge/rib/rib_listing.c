@@ -110,11 +110,42 @@ add_classes(struct listing *listing, const struct rib *rib, const struct rib_exp
     }
 }
 
+void
+rib_list_rules(struct rib_export *exported)
+{
+    const struct rib_slot *first = rib_first_slot(exported);
+    exported->merge = first->merge;
+    exported->rule = first->rule.index;
+    exported->policy_number = first->rule.policy_number;
+    exported->has_several_rules = exported->has_several_offers = false;
+    const struct rib_offer *offer = NULL;
+    LIST_EACH (const struct rib_slot, slot, &exported->slots, in_export) {
+        exported->has_several_rules |=
+            !span_equal(slot->rule_id, first->rule_id) && rib_slot_is_listed(slot);
+        exported->has_several_offers |=
+            offer != NULL && slot->service->offer != NULL && slot->service->offer != offer;
+        offer = offer == NULL ? slot->service->offer : offer;
+    }
+}
+
+static bool
+lacks_worker(const struct rib_export *exported)
+{
+    LIST_EACH (const struct rib_slot, slot, &exported->slots, in_export) {
+        if (slot->service->state == PROVIDER_READY &&
+            !kept_attributes(&slot->service->facts)->lacks_worker) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool
 rib_list_classes(const struct rib *rib, struct rib_export *exported, struct arena *arena,
     struct advertisement *out)
 {
     *out = kept_view(&rib_first_slot(exported)->out);
+    out->lacks_worker = lacks_worker(exported);
     exported->omits_classes = false;
     if (exported->slots.next == exported->slots.prev || !out->has_classes) {
         return true;

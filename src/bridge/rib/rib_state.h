@@ -459,6 +459,8 @@ rib_first_slot(const struct rib_export *exported)
 /* Whether the export lists the slot's class; and whether that has the route's own path too. */
 bool rib_slot_is_listed(const struct rib_slot *slot);
 bool rib_slot_has_first_way(const struct rib_slot *slot);
+/* Set what the export keeps of the rules of its slots. */
+void rib_list_rules(struct rib_export *exported);
 /* Build the export's advertisement, with its classes, and set omits_classes. false: no memory in `arena`. */
 bool rib_list_classes(const struct rib *rib, struct rib_export *exported, struct arena *arena,
     struct advertisement *out);
