@@ -80,7 +80,7 @@ ctl_say_incomplete(const struct ctl *ctl, const char *format, ...)
     (void)vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     if (!ctl->json) {
-        ctl_print_line("incomplete: %s", text);
+        ctl_print_wrapped(4, "incomplete: %s", text);
     } else if (ctl->lines) {
         ctl_warn(ctl, "incomplete: %s", text);
     }
