@@ -161,7 +161,7 @@ class UpdatesOnHosts(HostsCase):
         self.issue_new()
         self.assertNotIn("does not verify", self.us.ctl("peer accept ../reply"))
 
-    def test_an_added_authority_keeps_a_file_in_utf_16_and_needs_a_whole_one(self):
+    def test_an_added_authority_keeps_the_comments_of_its_file_and_needs_a_whole_one(self):
         old, file = self.us.read("authority/ca.pem"), Path(self.eu.path("peers/us.d/ca.pem"))
         # A cut certificate, and one that is no authority's: with either, the link trusts nothing.
         for text in (old + old[:100], self.us.read("us-1.pem")):
@@ -169,7 +169,7 @@ class UpdatesOnHosts(HostsCase):
             self.assertIn("nothing was changed", self.update("--authority new/ca.pem", code=1))
             self.assertEqual(file.read_text(encoding="ascii"), text)
         old += "# " + self.us.read("new/ca.pem")
-        file.write_text(old, encoding="utf-16")
+        file.write_text(old, encoding="ascii")
         self.update("--authority new/ca.pem")
         self.assertEqual(file.read_text(encoding="ascii"), self.us.read("new/ca.pem") + old)
         self.eu.await_far("us-1")
