@@ -6,10 +6,9 @@ import re
 import socket
 from pathlib import Path
 
-import task_pages
 from authority import DAY, Authority
 from fault_proxy import Proxy
-from front_ends import PAGE, FrontEndCase
+from front_ends import FrontEndCase
 from test_health import set_clock
 from world import ROOT, await_that, free_port
 
@@ -144,7 +143,7 @@ class Codes(FrontEndCase):
     def test_the_manual_has_each_code(self):
         codes = re.findall(r'\[CONN_CAUSE_\w+\] = \{ "(\w+)"', Path(ROOT, "src/host/link/link_remedy.c").read_text())
         self.assertIn("name_lookup", codes)
-        self.assertEqual(re.findall(r"(?m)^\| `(\w+)`", task_pages.sections(PAGE)["Error codes"]), codes)
+        self.assertEqual(re.findall(r"(?m)^\| `(\w+)`", Path(ROOT, "docs/reference/link-errors.md").read_text()), codes)
 
 
 class Mistakes(FrontEndCase):
