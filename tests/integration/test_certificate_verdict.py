@@ -336,6 +336,7 @@ class Trust(InitCase):
             record["own"]["authority"] = self.texts["I"] + root
             self.world.write(f"{host.name}/peers/eu.d/exchange.json", json.dumps(record))
             self.assertEqual("leads to no valid authority" in self.check(host, 0), warns)
+            self.assertEqual("leads to no valid authority" in " ".join(host.shell("mpregctl doctor || true").split()), warns)
 
     def test_a_corrected_request_has_the_partners_identity_once_and_in_its_form(self):
         foreign = "URI:spiffe://mpreg/federation/ap/bridge/ap-1"

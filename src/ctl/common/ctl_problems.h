@@ -20,7 +20,7 @@ void ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, c
 
 /* The kinds of config_check() that mpregctl takes for faults, and for warnings. */
 #define CTL_PROBLEMS_FAULTS   (PROBLEM_PORT | PROBLEM_AUTHORITY | PROBLEM_FILE | PROBLEM_CERTIFICATE)
-#define CTL_PROBLEMS_WARNINGS (PROBLEM_CAUTION | PROBLEM_LIST)
+#define CTL_PROBLEMS_WARNINGS (PROBLEM_CAUTION | PROBLEM_LIST | PROBLEM_PARTNER)
 
 /* config_check(), which needs no callback here. */
 void ctl_problems_add(json_t *problems, struct config_check check);
