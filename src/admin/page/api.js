@@ -60,6 +60,7 @@ async function request(path, options) {
   }
   const response = await send(path, { ...options, headers });
   const text = await response.text().catch(giveUp);
+  dispatchEvent(new Event("answered"));
   let answer = null;
   try {
     answer = JSON.parse(text);

@@ -266,6 +266,11 @@ function act(work) {
   }).finally(refresh);
 }
 
+// A round of many requests may take long, so the limit is for each answer.
+addEventListener("answered", () => {
+  clearTimeout(late);
+  late &&= window.setTimeout(() => markOld(new Unreachable()), LATE_MS);
+});
 addEventListener("hashchange", () => {
   trouble = "";
   void refresh();

@@ -34,7 +34,7 @@ async function loadDecided(link) {
     ...topics.links.filter((/** @type {any} */ one) => one.name.split("~")[0] === link.name).flatMap((/** @type {any} */ one) =>
       DIRECTIONS.flatMap((direction) => one[direction].topics.map((/** @type {any} */ seen) => ({ ...seen, section: "topics", direction, name: seen.topic })))),
     ...services.services.map((/** @type {any} */ one) => ({ ...one, section: "services", name: one.service, obstacle: one.result !== "passed" && one.reason }))];
-  return { decided, isCut: [...sides, topics, services].some((answer) => answer.more) };
+  return { decided, isCut: [...sides, services].some((answer) => answer.more) };
 }
 
 /** An answer for each direction that has or had the name, or else for both. @param {string} link */
