@@ -129,7 +129,6 @@ record_note_overflow(struct record *record, struct record_link *link, int64_t at
 {
     record->dropped++;
     if (link != NULL) {
-        link->has_overflowed = true;
         record_note_loss(record, link->subject, (struct window){ at_ms, at_ms + 1 });
     }
 }
@@ -399,6 +398,9 @@ record_ensure(struct record *record, const struct record_key *key)
     }
     if (subject == NULL) {
         record_note_overflow(record, link, record->now_ms);
+        if (link != NULL) {
+            link->has_overflowed = true;
+        }
     }
     return subject;
 }

@@ -206,7 +206,7 @@ struct record_link {
     struct map sources;  /* the newest import of each name before policy */
     struct list gone;    /* the functions that this bridge does not hold, the longest gone first */
     size_t size;         /* of its subjects, without their marks */
-    bool has_overflowed; /* since the start of the process, a function or mark found no capacity */
+    bool has_overflowed; /* since the start of the process, a function found no capacity */
     struct recent_prunes recent[LINK_WINDOW_COUNT]; /* the cache of prunes_count_recent() */
     /* Fields that prunes.c maintains, since the start of the process: */
     uint64_t prunes[PRUNE_REASON_COUNT];

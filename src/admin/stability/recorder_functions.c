@@ -585,7 +585,7 @@ evaluate_version(struct recorder *recorder, const struct removed_version *versio
     struct record_subject *subject = record_find(record, &key);
     const struct record_link *link = record_find_link(record, key.link);
     key.version = SPAN_NONE;
-    if (subject == NULL && ask_engine(recorder, link, &key).service == FUNCTION_SERVES &&
+    if (subject == NULL && ask_engine(recorder, link, &key).service >= FUNCTION_LACKS_WORKER &&
         ask_engine(recorder, link, &version->key).service <= FUNCTION_STALE) {
         subject = record_ensure(record, &version->key);
     }
@@ -652,7 +652,7 @@ recorder_evaluate_next(struct recorder *recorder, int64_t touched_ms)
     } else if (subject->mark_count == 0) {
         /* The function arrived just before the stop. The next process must notice its loss. */
         enum function_service service = ask_engine(recorder, subject->link, &subject->key).service;
-        if (service == FUNCTION_SERVES || service == FUNCTION_STALE) {
+        if (service >= FUNCTION_LACKS_WORKER || service == FUNCTION_STALE) {
             record_note(record, subject, RECORD_STATE(RECORD_UP, NONE), subject->touched_ms);
         }
     }

@@ -5,6 +5,8 @@
  * A slot is stored as LEB128 numbers, since most are 0: the milliseconds that it covers, then its columns. The cluster has the
  * empty link name.
  */
+#include <string.h>
+
 #include "admin/store/admin_state_parts.h"
 #include "admin/views/earlier_figures.h"
 #include "base/minmax.h"
@@ -52,6 +54,8 @@ save_slot(struct state_batch *batch, const struct admin_subject *subject, enum h
     if (columns == NULL) {
         return;
     }
+    /* The last column of the cluster and of a link is optional, and 0.8.0 skips a slot that has it. */
+    count -= strcmp(subject->name, TRAFFIC_HISTORY_NAME) != 0 && columns[count - 1] == 0;
     size_t size = encode_cell(bytes, told_ms);
     for (size_t i = 0; i < count; i++) {
         size += encode_cell(&bytes[size], columns[i]);

@@ -57,8 +57,9 @@ struct rib;
 /* The last events that are kept for reading, of each kind. */
 #define RIB_EVENTS_MAX 10000u
 
-/* The reason of a service that policy accepts, but that has a rejected twin on each of its nodes (rib_twins.c). */
 #define RIB_TEXT_UNMET "this bridge has not reached its server or node"
+
+/* The reason of a service that policy accepts, but that has a rejected twin on each of its nodes (rib_twins.c). */
 #define RIB_TEXT_WITHHELD                                                                          \
     "withheld: its node could run a denied function of the same name instead; give that one "      \
     "another name or node, or use mpreg-node"

@@ -43,9 +43,10 @@ state_of(const struct rib *rib, const struct function_key *key)
                                               : rib->config.provider_state(rib->config.owner, key);
 }
 
-/* Take the best state of the service's providers, which the catalog lists. */
-static void
-review_state(struct rib *rib, struct rib_service *service, const struct function_identity *identity)
+/* The best state of the service's providers, which the catalog lists. */
+static enum provider_state
+best_state(
+    struct rib *rib, const struct rib_service *service, const struct function_identity *identity)
 {
     enum provider_state best = rib->catalog == NULL ? PROVIDER_READY : PROVIDER_UNMET;
     const struct catalog_entry *entry = NULL;
@@ -58,7 +59,7 @@ review_state(struct rib *rib, struct rib_service *service, const struct function
         const enum provider_state state = state_of(rib, &endpoint.key);
         best = state < best && rib_service_of(rib, &endpoint) == service ? state : best;
     }
-    rib_service_set_state(rib, service, best);
+    return best;
 }
 
 void
@@ -67,7 +68,7 @@ rib_review_provider(struct rib *rib, const struct function_endpoint *endpoint)
     struct rib_service *service = rib_service_of(rib, endpoint);
     if (service != NULL && state_of(rib, &endpoint->key) != service->state) {
         rib->changes++;
-        review_state(rib, service, &endpoint->key.identity);
+        rib_service_set_state(rib, service, best_state(rib, service, &endpoint->key.identity));
     }
 }
 
@@ -103,7 +104,7 @@ rib_remove_provider(struct rib *rib, const struct function_endpoint *endpoint)
     struct rib_name *name = service->name;
     name->providers--;
     if (service->providers > 1) {
-        review_state(rib, service, &endpoint->key.identity);
+        rib_service_set_state(rib, service, best_state(rib, service, &endpoint->key.identity));
     }
     rib_service_release(rib, service);
     review_twins(rib, name);
@@ -128,8 +129,10 @@ rib_add_stand_in(struct rib *rib, const struct function_endpoint *endpoint)
 {
     const struct rib_service *service = rib_service_of(rib, endpoint);
     bool is_cached = false;
-    for (uint32_t link = 0;
-         service != NULL && service->providers == 1 && link < rib->config.link_count; link++) {
+    const bool is_last =
+        service != NULL && (service->providers == 1 ||
+                               best_state(rib, service, &endpoint->key.identity) == PROVIDER_UNMET);
+    for (uint32_t link = 0; is_last && link < rib->config.link_count; link++) {
         const struct rib_export *exported = rib_service_export(rib, link, service);
         if (exported != NULL && kept_attributes(&exported->out)->cache.is_allowed) {
             is_cached = true;

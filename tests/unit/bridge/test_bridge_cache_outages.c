@@ -396,6 +396,19 @@ TEST_LOOP(another_version_replaces_a_lost_provider_only_if_it_is_exported, 0, 2)
     ck_assert_int_eq(is_withdrawn(), _i == 1);
 }
 
+TEST(a_lost_provider_stays_offered_beside_one_that_the_bridge_has_not_met)
+{
+    open_owner(caching);
+    const struct rig_peer *provider = rig_peer_join(&rig, US, "ws://us-other:1");
+    const struct rig_peer unmet = { .bridge = US, .url = SPAN("ws://unmet:1") };
+    rig_peer_offer(&rig, provider, provided);
+    rig_peer_tell_of_node(&rig, node, unmet.url);
+    rig_peer_tell_of(&rig, node, &unmet, provided);
+    rig_peer_leave(&rig, provider);
+    pass_linked(10);
+    ck_assert(!is_withdrawn());
+}
+
 TEST_LOOP(a_function_is_withdrawn_if_its_member_removes_it_or_nobody_may_cache_it, 0, 2)
 {
     open_owner(_i == 0 ? caching : all);

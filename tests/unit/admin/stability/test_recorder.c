@@ -295,6 +295,19 @@ TEST(a_function_whose_only_worker_is_down_is_down_behind_hubs_and_stays_offered)
     ck_assert_uint_eq(count_prunes(), 0);
 }
 
+TEST(a_version_that_goes_is_pruned_although_its_successor_lacks_a_worker)
+{
+    struct period outage;
+    struct rig_peer *second = rig_peer_join(&rig, AP, "ws://second:1");
+    rig_peer_offer(&rig, second, two);
+    set_down(second, true);
+    live(2);
+    withdraw();
+    live(2);
+    ck_assert_uint_eq(count_prunes(), 1);
+    ck_assert(timeline_find_outage(record, import_over("hub", "1.0.0"), &outage));
+}
+
 TEST(a_second_provider_keeps_a_function_up_until_it_goes)
 {
     struct period outage;
