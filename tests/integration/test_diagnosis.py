@@ -134,7 +134,7 @@ class DiagnosisTest(HostsCase):
         self.pair(us, eu, f"--export 'math.*' --address {us.address}:9443 --address {second.address}:9443", "--import 'math.*' --prefix us.")
         self.carry(us, code=2)  # us-2 does not run yet
         second.ctl("cert ca --out other")
-        second.shell("mpregctl cert issue --ca other --federation us --bridge us-2 --out us-2 --force || true")
+        second.shell("mpregctl cert issue --ca other --federation us --bridge us-2 --out new && mv new.pem us-2.pem && mv new.key us-2.key")
         second.start()
 
         def verdict():
