@@ -207,7 +207,7 @@ TEST_LOOP(the_losses_of_an_outage_keep_its_party_after_the_repair, 0, 2)
 {
     begin_exporting();
     (void)party_after(SEC_NS);
-    const struct link_outage outage = { PARTY_BRIDGE, rig.now.mono, rig.now.mono, SPAN_NONE };
+    const struct link_outage outage = { PARTY_BRIDGE, rig.now.mono, .until = rig.now.mono };
     pass(_i == 0 ? SEC_NS : 60 * SEC_NS);
     lose(TOPIC_UNCERTAIN);
     findings_begin_round(&admin.alerts.findings, rig.now);
