@@ -336,7 +336,8 @@ groups:
           action: whoever reads its standard error is too slow, or does not read
           runbook: docs/runbook/symptoms.md#alerts-or-log-lines-are-lost
       - alert: MpregRequestsFail
-        expr: rate(mpreg_requests_failed_total[5m]) / rate(mpreg_requests_total[5m]) > 0.05
+        # The window is shorter than the delay, so that a short outage raises nothing after its end.
+        expr: rate(mpreg_requests_failed_total[3m]) / rate(mpreg_requests_total[3m]) > 0.05
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -548,3 +548,13 @@ tests:
               summary: All calls of pay over link eu of us-1 failed for a minute or longer
               action: mpregctl doctor names the error and whose fault it is, or says that it has stopped; the alert ends about 5 minutes later
               runbook: docs/runbook/symptoms.md#calls-fail
+
+  - name: requests that failed for two minutes raise nothing afterwards
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_requests_total{instance="us-node"}', values: "0+100x12"}
+      - {series: 'mpreg_requests_failed_total{instance="us-node"}', values: "0 0 100 200x9"}
+    promql_expr_test:
+      - expr: last_over_time(ALERTS{alertname="MpregRequestsFail", alertstate="firing"}[12m])
+        eval_time: 12m
+        exp_samples: []

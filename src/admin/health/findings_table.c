@@ -132,7 +132,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT + 1] = {
         REMEDY("the function returns errors: ask its owner; mpregctl usage --recent shows their messages"),
         SYMPTOM, ALERT("function_failing", "warning", 300), .fails_after_s = 10, .explains_breaker = true },
     [FINDING_CALLS_REFUSED] = { "calls-refused", "alerts", FINDING_TRAFFIC_FAILS, "calls-fail", PARTY_PARTNER_BRIDGE, HARM_CALLS,
-        REMEDY("mpregctl events --kind call names the error, and the rule whose limit was reached"),
+        REMEDY("mpregctl events --kind call names the error, and for a limit its rule"),
         SYMPTOM, .alert = "function-failing", ALERT("function_failing", "warning", 300), .fails_after_s = 10, .explains_breaker = true },
     [FINDING_FUNCTION_SLOW] = { "function-slow", "alerts", FINDING_WARNING, SLOW, PARTY_PARTNER_CLUSTER, HARM_SPEED,
         REMEDY("mpregctl trace shows the hops of a call"),
