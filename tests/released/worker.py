@@ -25,6 +25,6 @@ for line in sys.stdin:
     elif call["args"][0] == "gate":
         threading.Thread(target=pass_gate, args=(call["args"][1], done), daemon=True).start()
     elif call["args"][0] == "end":
-        break
+        sys.exit(1)
     elif call["args"][0] != "hang":
         print(call["args"][0].replace("ID", str(call["id"])), flush=True)
