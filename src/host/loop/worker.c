@@ -759,6 +759,7 @@ worker_status(const struct worker *worker)
         .restarts = worker->restarts,
         .hangs = worker->hangs,
         .has_registered = worker->told.has_registered,
+        .program = worker->config.arguments[0],
         .last_error = worker->last_error };
 }
 

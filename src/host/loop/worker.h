@@ -127,6 +127,7 @@ struct worker_status {
     uint64_t restarts;   /* after failures */
     uint64_t hangs;
     bool has_registered;
+    const char *program;    /* borrowed */
     const char *last_error; /* why it last failed; empty: it has not. Borrowed */
 };
 struct worker_status worker_status(const struct worker *worker);

@@ -91,7 +91,9 @@ worker_queue_add(struct worker_pool *pool, const struct worker_question *questio
     const struct worker_host *host = &pool->workers->host;
     struct worker_call *call = mem_take(host->mem, sizeof(*call));
     if (call == NULL) {
-        LOG_ERROR(host->log, "worker.no_memory", LOG_TEXT("name", pool->name));
+        LOG_ERROR(host->log, "worker.no_memory",
+            LOG_TEXT("worker", worker_status(pool->processes[0]).program),
+            LOG_TEXT("name", pool->name));
         return; /* The engine's own deadline ends the call. */
     }
     struct buf *bytes = &call->line.bytes;
