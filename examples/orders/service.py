@@ -8,7 +8,7 @@ import fcntl
 import json
 import os
 import sys
-from typing import Any
+from typing import IO, Any
 
 import outbox
 from mpreg import MPREGClient
@@ -46,7 +46,7 @@ async def rebuild(reader: outbox.Reader) -> None:
         reader.seek(state["last_event"], state.get("last_mark", ""))
 
 
-async def main() -> None:
+async def main(lock: IO[str]) -> None:
     reader = outbox.Reader(db, "orders.events", handle, attempts=ATTEMPTS)
     if url == "replay":
         count = reader.replay()
@@ -56,12 +56,13 @@ async def main() -> None:
             await reader.run(make_client, "orders.changed.*")
         except outbox.CursorLost as lost:
             lost_cursor = reader.cursor()
-            with open(f"{name}.rebuilding", "w") as lock:  # two processes with different lists would handle an order twice
-                fcntl.flock(lock, fcntl.LOCK_EX)
-                if reader.cursor() == lost_cursor:
-                    error, = await asyncio.gather(rebuild(reader), return_exceptions=True)
-                    print(f"{lost}; after rebuilding it is {reader.cursor()}", error or "", file=sys.stderr)
+            fcntl.flock(lock, fcntl.LOCK_EX)  # two processes with different lists would handle an order twice
+            if reader.cursor() == lost_cursor:
+                error, = await asyncio.gather(rebuild(reader), return_exceptions=True)
+                print(f"{lost}; after rebuilding it is {reader.cursor()}", error or "", file=sys.stderr)
+            fcntl.flock(lock, fcntl.LOCK_UN)
             await asyncio.sleep(reader.pause or outbox.RETRY_SECONDS)
 
 
-asyncio.run(main())
+with open(f"{name}.lock", "w") as lock_file:
+    asyncio.run(main(lock_file))

@@ -28,7 +28,7 @@ run(const char *command)
 {
     char line[2048];
     (void)snprintf(line, sizeof(line), "cd %s && { %s; } >log 2>&1", folder, command);
-    int status = system(line); /* NOLINT(cert-env33-c): the test's own shell commands */
+    int status = system(line); /* NOLINT(bugprone-command-processor,cert-env33-c): our own */
     ck_assert_msg(status == 0, "%s", line);
 }
 
@@ -74,7 +74,7 @@ remove_files(void)
 {
     char line[128];
     (void)snprintf(line, sizeof(line), "rm -r %s", folder);
-    int status = system(line); /* NOLINT(cert-env33-c): the test's own shell command */
+    int status = system(line); /* NOLINT(bugprone-command-processor,cert-env33-c): our own */
     ck_assert_int_eq(status, 0);
 }
 
