@@ -98,6 +98,7 @@ class Tests:
     def test_configurations_of_released_programs_mean_the_same(self):
         for process in self.world.released_processes():
             then, now = (self.load(process, folder) for folder in (process.programs, None))
+            then.pop(f"{process.name}: hang_time", None)  # its new default has an upgrade step
             self.assertEqual(compare(then, now), {}, process.name)
 
     def load(self, process, folder):
