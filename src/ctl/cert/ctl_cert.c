@@ -17,7 +17,6 @@
 #include "ctl/common/ctl_problems.h"
 #include "ctl/ctl_commands.h"
 #include "host/loop/log_sink.h"
-#include "host/system/whole_file.h"
 #include "host/tls/tls_identity.h"
 #include "host/tls/tls_issue.h"
 
@@ -140,9 +139,9 @@ static bool
 keeps_pair(const struct tls_issue_files *files, const char *cert_file, const char *key_file,
     struct reason *reason)
 {
-    const bool has_new_certificate = whole_file_is_same(cert_file, files->cert_file);
+    const bool has_new_certificate = ctl_problems_is_same_place(cert_file, files->cert_file);
     const bool has_new_key = ctl_problems_is_same_place(key_file, files->key_file) ||
-                             whole_file_is_same(key_file, files->cert_file);
+                             ctl_problems_is_same_place(key_file, files->cert_file);
     if (has_new_certificate != has_new_key) {
         reason_set(reason,
             "%s and %s belong together, and only one would be replaced; issue under another --out, "
@@ -160,12 +159,13 @@ keeps_link_files(const struct config_bridge *config, const struct tls_issue_file
     for (size_t i = 0; can_work && i <= config->link_count; i++) {
         const char *cert_file = i == 0 ? config->tls.cert_file : config->links[i - 1].cert_file;
         const char *key_file = i == 0 ? config->tls.key_file : config->links[i - 1].key_file;
-        can_work = keeps_pair(files, cert_file, key_file, reason) &&
-                   (!whole_file_is_same(cert_file, files->cert_file) ||
-                       ctl_problems_check_certificate(config,
-                           (struct tls_verdict_bridge){ .destination = cert_file }, new_cert_file,
-                           whole_file_is_same(key_file, cert_file) ? new_cert_file : new_key_file,
-                           reason));
+        can_work =
+            keeps_pair(files, cert_file, key_file, reason) &&
+            (!ctl_problems_is_same_place(cert_file, files->cert_file) ||
+                ctl_problems_check_certificate(config,
+                    (struct tls_verdict_bridge){ .destination = cert_file }, new_cert_file,
+                    ctl_problems_is_same_place(key_file, cert_file) ? new_cert_file : new_key_file,
+                    reason));
     }
     return can_work;
 }
