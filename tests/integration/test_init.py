@@ -218,7 +218,7 @@ class InitTest(unittest.TestCase):
         self.init("--federation", "us", "--far", "eu")
         self.assertIn("mpregctl peer invite", self.init("--federation", "us", "--far", "ap", code=1).stderr)
         key = self.read("us", "authority", "ca.key")
-        for command in ("init --federation us --far ap", "cert issue --ca us/authority --name x --out us/us-1", "cert ca --out us/authority"):
+        for command in ("init --federation us --far ap", "cert issue --ca us/authority --federation us --bridge us-1 --out us/us-1", "cert ca --out us/authority"):
             self.assertEqual(self.read("us", "authority", "ca.key"), key)
             before = set(self.contents().values())
             self.run_program("mpregctl", *command.split(), "--force")
@@ -264,7 +264,7 @@ class InitTest(unittest.TestCase):
             file.write(self.read("company", "ca.pem") + self.read("company", "ca.key"))
         with open(os.path.join(self.folder, "ca.der"), "wb") as file:
             file.write(ssl.PEM_cert_to_DER_cert(self.read("company", "ca.pem")))
-        for name, why in (("ca.der", "openssl x509 -inform DER"), ("both.pem", "has a private key"), ("company/ca.key", "has no certificate"),
+        for name, why in (("ca.der", "openssl x509 -inform DER"), ("both.pem", "has a private key"), ("company/ca.key", "it needs a certificate"),
                           ("missing.pem", "cannot read")):
             said = self.init("--federation", "us", "--far", "eu", "--authority", name, code=1).stderr
             self.assertIn(why, said)

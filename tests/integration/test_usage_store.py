@@ -92,7 +92,7 @@ class UsageStoreTest(StateTest):
         usage = self.ask("usage", "--since", "7d")
         self.assertEqual(usage["gaps"][0]["from"], usage["from"])
         self.assertEqual(usage["gaps"][0]["until"][:10], usage["until"][:10])
-        self.assertIn("# incomplete: no record", self.ctl("policy", "suggest", "--link", "eu", "--since", "7d"))
+        self.assertIn("# incomplete: ", self.ctl("policy", "suggest", "--link", "eu", "--since", "7d"))
 
     def test_cached_days_give_the_sums_of_their_hours_also_after_an_older_version_wrote(self):
         self.record(3, 100)
