@@ -4,7 +4,7 @@
 # A bridge judges itself, and mpreg_findings carries its findings (docs/reference/findings.md#findings). The rules only say which of them
 # are worth an alert, and after how long. A symptom that an outage explains has the label explained_by, and raises no second alert.
 # During a silence (mpregctl silence), that label is "silence".
-# One fault fires one rule, so Alertmanager needs no inhibition rules. A rule that reads ALERTS comes after the rules that it yields to.
+# Rules that would overlap exclude each other, so Alertmanager needs no inhibition rules. A rule that reads ALERTS comes after the rules that it yields to.
 
 groups:
   - name: mpreg-links
