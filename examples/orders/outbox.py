@@ -36,6 +36,10 @@ class Batch(TypedDict):
 class CursorLost(Exception):
     """The supplier has deleted unread events, or was restored from a backup. Rebuild the service's data, and call seek()."""
 
+    def __init__(self, cursor: int, cause: str) -> None:
+        super().__init__(f"the cursor is {cursor}, but {cause}")
+        self.cursor = cursor
+
 
 def open_database(path: str) -> sqlite3.Connection:
     db = sqlite3.connect(path, isolation_level=None)
@@ -227,12 +231,12 @@ class Reader:
                 self.pause = COMMIT_SECONDS
                 return False
             if batch["first"] != after + 1 and cursor == after:
-                raise CursorLost(f"the cursor is {after}, but {self.function} goes on with event {batch['first']}")
+                raise CursorLost(cursor, f"{self.function} goes on with event {batch['first']}")
             if batch["first"] != after + 1 or not after <= cursor <= after + len(lines):
                 return True  # another process of this service was faster
             known, = self.db.execute("SELECT max(mark) FROM outbox_marks WHERE function = ? AND number = ?", [self.function, cursor]).fetchone()
             if known and marks.get(cursor) and known != marks[cursor]:
-                raise CursorLost(f"the cursor is {cursor}, but {self.function} has another event of that number, as after a restore")
+                raise CursorLost(cursor, f"{self.function} has another event of that number, as after a restore")
             deadline, succeeded = time.monotonic() + COMMIT_SECONDS, True
             for line in lines[cursor - after:]:
                 cursor += (succeeded := self.process(cursor + 1, line))

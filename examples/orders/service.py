@@ -55,9 +55,8 @@ async def main(lock: IO[str]) -> None:
         try:
             await reader.run(make_client, "orders.changed.*")
         except outbox.CursorLost as lost:
-            lost_cursor = reader.cursor()
             fcntl.flock(lock, fcntl.LOCK_EX)  # two processes with different lists would handle an order twice
-            if reader.cursor() == lost_cursor:
+            if reader.cursor() == lost.cursor:  # or else another process has rebuilt meanwhile
                 error, = await asyncio.gather(rebuild(reader), return_exceptions=True)
                 print(f"{lost}; after rebuilding it is {reader.cursor()}", error or "", file=sys.stderr)
             fcntl.flock(lock, fcntl.LOCK_UN)

@@ -151,6 +151,13 @@ class OutboxTest(unittest.TestCase):
         del batch["marks"]
         self.assertEqual((self.reader.apply(after, batch), self.handled()), (True, [1, 2, 3]))
 
+    def test_the_error_has_the_cursor_that_was_lost(self):
+        self.reader.seek(5)
+        with self.assertRaises(outbox.CursorLost) as raised:
+            self.reader.apply(*self.fetch())
+        self.reader.seek(0)
+        self.assertEqual(raised.exception.cursor, 5)
+
     def test_a_slow_batch_is_committed_in_parts(self):
         self.add(*range(1, 7))
         statements = []
