@@ -27,7 +27,7 @@ convert(const char *to, const char *from, struct span text, struct buf *out)
     return text.size == 0 && !out->overflowed;
 }
 
-/* What the mark names; NULL: it is not UTF-16. */
+/* iconv's name for the encoding that the byte order mark gives; NULL: it is not UTF-16. */
 static const char *
 name_utf_16(struct span text)
 {

@@ -25,7 +25,7 @@ for count, line in enumerate(sys.stdin, 1):
         break
 """
 
-# Reads on while its jobs wait for their files. It notes that it still runs 3 s after the end of its input.
+# Reads on while its jobs wait for their files. It notes that it still runs 3 s after the end of its input, since a stop kills after 2 s.
 THREADED = """import json, os, sys, threading, time
 def run(call):
     while not os.path.exists(call["args"][0]):

@@ -74,7 +74,7 @@ check_authority(struct checking *checking, const char *config_file)
     }
 }
 
-/* What the context has noticed while it read the files. */
+/* Report the faults and warnings that the TLS context noted when it read the files. */
 static void
 check_files(
     struct checking *checking, const struct config_bridge *config, const struct tls_context *tls)

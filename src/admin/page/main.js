@@ -30,7 +30,7 @@ import { conditionOf, drawTab, headline, verdictBanner } from "./verdict.js";
 const EVERY_MS = 2000;
 const HIDDEN_EVERY_MS = 15000;
 
-/** The page is old when a round has taken this long. With the pause before the round, that is 7 s after a program has frozen. */
+/** The page is old when a round has had no answer for this long. With the pause before the round, that is 7 s after a program has frozen. */
 const LATE_MS = 5000;
 
 const BRIDGE = ["mpreg-bridge"];

@@ -42,7 +42,7 @@ void route_search_run(struct search *search, struct hop *best);
 /* The rank of a session that has no fresh route for the call. */
 enum hop_rank route_search_rank_outage(const struct bridge *bridge, const struct session *session);
 
-/* What the call asks for. */
+/* The function, id, versions and resources that the call asks for. */
 struct catalog_query route_search_query(const struct call *call);
 
 #endif

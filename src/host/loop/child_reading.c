@@ -27,7 +27,7 @@
 #define SYS_epoll_wait SYS_epoll_pwait
 #endif
 
-/* It has this number on all architectures, and the headers of glibc before 2.33 lack it. */
+/* epoll_pwait2 has this number on all architectures, and the headers of glibc before 2.33 lack it. */
 #ifndef SYS_epoll_pwait2
 #define SYS_epoll_pwait2 441
 #endif

@@ -256,7 +256,7 @@ kill_now(uv_timer_t *timer)
     }
 }
 
-/* It is of no use any more. Its exit ends the open calls, and is followed by a new start. */
+/* End a process that is of no use any more. Its exit ends the open calls, and is followed by a new start. */
 static void
 dismiss(struct worker *worker, int signal_number)
 {
@@ -326,7 +326,7 @@ discount_abandoned(struct worker *worker)
     }
 }
 
-/* It waits for input, so it has skipped its cancelled calls. They stay open, in case it has a queue of its own. */
+/* The process waits for input, so it has skipped its cancelled calls. They stay open, in case it has a queue of its own. */
 static void
 note_idle(struct worker *worker)
 {
