@@ -173,6 +173,17 @@ TEST_LOOP(lone_transfer_takes_one_round_trip_on_a_fast_path, NEAR, FAR + 1)
     }
 }
 
+/* Its bytes take 39 ms on the line. */
+TEST_LOOP(end_of_a_heavy_transfer_does_not_wait_on_a_path_with_room, NEAR, FAR + 1)
+{
+    pair_open(80, 1000);
+    for (int i = 0; i < 8; i++) {
+        transfer(_i, 4900 * KB, 0);
+        pair_pass(1000);
+    }
+    expect_done(&pair.calls[7], 130);
+}
+
 TEST(path_that_was_slow_for_a_while_does_not_hold_later_bursts_back)
 {
     pair_open(80, 40);
