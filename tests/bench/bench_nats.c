@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * bench_nats.c - both ends of a measurement through NATS servers (script/bench --peers): request and reply, 931 bytes each.
+ * bench_nats.c - both ends of a measurement through NATS servers (script/bench --nats): request and reply, 931 bytes each.
  *
  *   bench_nats serve PORT
  *   bench_nats load PORT CONNECTIONS DEPTH SECONDS

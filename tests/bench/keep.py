@@ -14,7 +14,7 @@ from typing import Any
 import keep_store
 import wan
 from keep_subjects import UNPACED, JetStream, Keeper, KeepingBridges, Mosquitto
-from rig import ENDS, Rig, print_table, run
+from rig import ENDS, Rig, nats_server, print_table, run
 from topics import record_lines
 from wan_clients import MpregClient
 from wan_subjects import FAR, NEAR, Network
@@ -30,13 +30,12 @@ Start = Callable[[Rig, Network | None], Keeper]
 
 def subjects(options: Any) -> dict[str, Start]:
     chosen: dict[str, Start] = {"bridge": KeepingBridges}
-    nats, mosquitto = (shutil.which(name, path=os.environ["PATH"] + ":/usr/sbin") for name in ("nats-server", "mosquitto"))
-    for server in options.nats or ([nats] if nats else []):
-        chosen["JetStream " + re.findall(r"\d+\.\d+", run(server, "--version"))[0]] = partial(JetStream, server=os.path.abspath(server))
-    if mosquitto:
+    for version, server in nats_server(options).items():
+        chosen[f"JetStream {version}"] = partial(JetStream, server=server)
+    if mosquitto := shutil.which("mosquitto", path=os.environ["PATH"] + ":/usr/sbin"):
         chosen["Mosquitto"] = partial(Mosquitto, server=mosquitto)
-    if not (mosquitto and (nats or options.nats)):
-        print("bench: a peer is left out; install the packages nats-server and mosquitto", file=sys.stderr)
+    else:
+        print("bench: Mosquitto is left out; install the package mosquitto", file=sys.stderr)
     return {name: start for name, start in chosen.items() if re.search(options.subjects, name)}
 
 

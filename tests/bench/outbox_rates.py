@@ -66,7 +66,7 @@ def show(rig):
     options, rounds = rig.options, []
     jetstream = next((start for name, start in keep.subjects(options).items() if name.startswith("JetStream")), None)
     if not (os.environ.get("REFERENCE_0_3") and jetstream and os.geteuid() == 0):
-        sys.exit("bench: outbox needs REFERENCE_0_3, nats-server and root")
+        sys.exit("bench: outbox needs REFERENCE_0_3, --nats and root")
     for _ in range(options.rounds):
         with Rig(options) as own:
             rate, delay = measure(own)

@@ -1,11 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Calls a second, and the CPU time of each process for a call."""
-import os
-import shutil
-import sys
-
 import chart
-from rig import BUILD, median, print_table, ratio
+from rig import BUILD, median, nats_server, print_table, ratio
 from subjects import BridgePair, Echo, Hub, NatsPair, RelayPair
 
 
@@ -26,15 +22,11 @@ def compare(rig, title, subjects, yardstick, processes, shapes=("1x1", "64x1", "
 def bridge(rig):
     subjects = {name: BridgePair(rig, programs) for name, programs in rig.versions("bridge").items()}
     subjects["relay"] = RelayPair(rig)
-    if rig.options.peers:
-        server = shutil.which("nats-server", path=os.environ["PATH"] + ":/usr/sbin")
-        if server is None:
-            print("bench: NATS is left out; install the package nats-server", file=sys.stderr)
-        else:
-            subjects["NATS"] = NatsPair(rig, server)
-    ratios = compare(rig, "931-byte calls through two bridges", subjects, "relay", ["caller", "near", "far", "callee"])
+    subjects |= {f"NATS {version}": NatsPair(rig, server) for version, server in nats_server(rig.options).items()}
+    yardstick = list(subjects)[-1]
+    ratios = compare(rig, "931-byte calls through two bridges", subjects, yardstick, ["caller", "near", "far", "callee"])
     if rig.options.chart:
-        rig.options.chart.write_text(chart.bars("Calls a second, relative to a relay that reads nothing", ratios))
+        rig.options.chart.write_text(chart.bars(f"Calls a second, relative to {yardstick}", ratios))
 
 
 def node(rig):

@@ -27,6 +27,14 @@ def run(*command):
     return done.stdout
 
 
+def nats_server(options):
+    """{version: program} of --nats, or nothing."""
+    if options.nats is None:
+        print("bench: NATS is left out; name its server with --nats", file=sys.stderr)
+        return {}
+    return {re.findall(r"\d+\.\d+", run(options.nats, "--version"))[0]: options.nats}
+
+
 def is_bound(port, state=""):
     """Read from the system, since the relay takes one connection only."""
     return re.search(rf"\d: \w+:{port:04X} \S+ {state}", Path("/proc/net/tcp").read_text()) is not None

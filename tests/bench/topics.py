@@ -3,7 +3,6 @@
 import contextlib
 import os
 import re
-import shutil
 import sys
 import time
 from collections.abc import Callable
@@ -15,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 
 import pubsub
 import wan
-from rig import BUILD, ENDS, Rig, cpu_seconds, median, print_table, ratio, run
+from rig import BUILD, ENDS, Rig, cpu_seconds, median, nats_server, print_table, ratio, run
 from subjects import Bridge, NatsPair, nats_tls
 from topic_world import TopicWorld
 from wan_subjects import ADDRESSES, FAR, NEAR, Network, nats
@@ -101,11 +100,8 @@ def leaf_pair(rig: Rig, network: Network | None, server: str) -> Way:
 def subjects(rig: Rig, more: dict[str, Callable[..., Way]], own: Callable[..., Way] = bridges,
              peer: Callable[..., Way] = leaf_pair) -> dict[str, Callable[..., Way]]:
     chosen = {**{name: partial(own, programs=programs) for name, programs in rig.versions("bridge").items()}, **more}
-    installed = shutil.which("nats-server", path=os.environ["PATH"] + ":/usr/sbin")
-    if not rig.options.nats and not installed:
-        print("bench: NATS is left out; install the package nats-server, or use --nats", file=sys.stderr)
-    for server in rig.options.nats or ([installed] if installed else []):
-        chosen["NATS " + re.findall(r"\d+\.\d+", run(server, "--version"))[0]] = partial(peer, server=os.path.abspath(server))
+    for version, server in nats_server(rig.options).items():
+        chosen[f"NATS {version}"] = partial(peer, server=server)
     return {name: start for name, start in chosen.items() if re.search(rig.options.subjects, name)}
 
 

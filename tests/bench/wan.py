@@ -3,7 +3,6 @@
 import math
 import os
 import re
-import shutil
 import statistics
 import sys
 import threading
@@ -18,7 +17,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 
 import chart
 import pubsub
-from rig import BUILD, ENDS, Rig, print_table, run
+from rig import BUILD, ENDS, Rig, nats_server, print_table, run
 from wan_clients import Call, wait
 from wan_front import NGINX
 from wan_subjects import (
@@ -271,14 +270,12 @@ def subjects(rig: Rig, row: Row) -> dict[str, Callable[[Network], Subject]]:
         chosen["bridge, nginx"] = partial(FrontedBridges, programs=BUILD)
     if not row.far_bridges:
         chosen["TCP"] = chosen["TCP, BBR"] = bare_tcp
-        installed = shutil.which("nats-server", path=os.environ["PATH"] + ":/usr/sbin")
-        for server in rig.options.nats or ([installed] if installed else []):
-            name = "NATS " + re.findall(r"\d+\.\d+", run(server, "--version"))[0]
-            chosen[name] = chosen[f"{name}, BBR"] = partial(nats, server=os.path.abspath(server))
+        for version, server in nats_server(rig.options).items():
+            name = f"NATS {version}"
+            chosen[name] = partial(nats, server=server)
+            chosen[f"{name} fast"] = chosen[f"{name} fast, BBR"] = partial(nats, server=server, mode="s2_fast")
             if row.fronted and NGINX:
-                chosen[f"{name}, nginx"] = partial(nats, server=os.path.abspath(server), fronted=True)
-            if int(name.split(".")[1]) >= 10:
-                chosen[f"{name} fast, BBR"] = partial(nats, server=os.path.abspath(server), mode="s2_fast")
+                chosen[f"{name}, nginx"] = partial(nats, server=server, fronted=True)
     return {name: start for name, start in chosen.items() if re.search(rig.options.subjects, name)}
 
 

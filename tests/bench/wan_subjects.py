@@ -154,7 +154,7 @@ def bare_tcp(network: Network) -> Subject:
 
 
 def nats(network: Network, server: str, mode: str = "", fronted: bool = False) -> Subject:
-    """A server and its leaf node, with mTLS or over a WebSocket through nginx. From version 2.10 on they compress by default."""
+    """A server and its leaf node, with mTLS or over a WebSocket through nginx. By default they compress harder the longer the round trip is."""
     rig = network.rig
     port, leaf, tls = rig.ports(), f"{ADDRESSES[FAR]}:{rig.ports()}", nats_tls(rig, ADDRESSES[FAR])
     more = f", compression: {mode}" if mode else ""

@@ -53,11 +53,15 @@ def all_records(language: str = "") -> bytes:
     return file.read_bytes()
 
 
-def records(size: int, language: str = "") -> bytes:
-    """A JSON array of about this size."""
+def items(size: int, language: str = "") -> memoryview:
+    """The items of a JSON array of about this size. To copy megabytes would take a worker as long as the transport."""
     text, boundary = all_records(language), b',{"order_id"'
     begin = text.index(boundary, random.randrange(len(text) - size - 4000))
-    return b"[%b]" % text[begin + 1:text.index(boundary, begin + size)]
+    return memoryview(text)[begin + 1:text.index(boundary, begin + size)]
+
+
+def records(size: int, language: str = "") -> bytes:
+    return b"[%b]" % items(size, language)
 
 
 def field(pattern: re.Pattern[bytes], request: bytes) -> bytes:
@@ -69,8 +73,7 @@ def field(pattern: re.Pattern[bytes], request: bytes) -> bytes:
 def serve_lines() -> None:
     with open(0, "rb", buffering=1 << 20) as requests:
         for line in requests:
-            sys.stdout.buffer.write(b'{"id":%b,"result":%b}\n' % (field(CALL_ID, line), records(int(field(WANT, line)))))
-            sys.stdout.buffer.flush()
+            os.writev(1, [b'{"id":%b,"result":[' % field(CALL_ID, line), items(int(field(WANT, line))), b"]}\n"])  # a blocking pipe takes all
 
 
 def serve_socket(connection: socket.socket) -> None:
@@ -81,8 +84,8 @@ def serve_socket(connection: socket.socket) -> None:
         if words[0] == b"PING":
             connection.sendall(b"PONG\r\n")
         elif words[0] in (b"MSG", b"PUB"):
-            result = records(int(field(WANT, requests.read(int(words[-1]) + 2))))
-            connection.sendall(b"PUB %b %d\r\n%b\r\n" % (words[-2], len(result), result))
+            result = items(int(field(WANT, requests.read(int(words[-1]) + 2))))
+            connection.sendmsg([b"PUB %b %d\r\n[" % (words[-2], len(result) + 2), result, b"]\r\n"])  # a blocking socket takes all
 
 
 def main() -> None:
