@@ -49,8 +49,13 @@
 #define WS_NEVER      UINT64_MAX
 
 /* One connection's share of a turn, so that small messages need not wait for large ones of others. */
-#define WS_READ_SIZE  ((size_t)32 * 1024)
+#define WS_READ_SIZE  ((size_t)128 * 1024)
 #define WS_WRITE_SIZE ((size_t)128 * 1024)
+/*
+ * The first read of a burst is smaller, and each full read doubles the next. The next process can then work on the beginning of
+ * a short burst while this one reads its end, and a long burst takes few turns.
+ */
+#define WS_FIRST_READ_SIZE ((size_t)32 * 1024)
 
 enum ws_phase {
     WS_PHASE_RUNNING = 0,
@@ -193,12 +198,13 @@ struct ws_conn {
     bool keeps_reading; /* ws_close_reading() */
     bool detaches;      /* ws_detach() */
     bool is_paused;     /* from ws_adopt() to ws_resume() */
-    bool is_deaf;    /* what comes cannot be read any more, or means nothing: it is thrown away */
-    bool has_heard;  /* the peer's close frame */
-    bool has_ended;  /* our side of the stream: the peer knows that nothing follows */
-    bool is_full;    /* the system takes no more for now */
-    bool reads_on;   /* TLS may hold more that has come */
-    int poll_events; /* what `poll` waits for */
+    bool is_deaf;   /* what comes cannot be read any more, or means nothing: it is thrown away */
+    bool has_heard; /* the peer's close frame */
+    bool has_ended; /* our side of the stream: the peer knows that nothing follows */
+    bool is_full;   /* the system takes no more for now */
+    bool reads_on;  /* TLS may hold more that has come */
+    uint32_t read_doublings; /* of WS_FIRST_READ_SIZE, for the next turn */
+    int poll_events;         /* what `poll` waits for */
     int descriptor;
     uv_poll_t poll;
     struct heap_node due; /* host->due: see on_due() in ws_conn.c */

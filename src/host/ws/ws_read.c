@@ -148,17 +148,15 @@ hear(struct ws_conn *conn, struct ws_bytes bytes)
     }
 }
 
-/* Read once. */
+/* Read once, at most `room` bytes. */
 static enum ws_io
-read_once(struct ws_conn *conn, size_t *size)
+read_once(struct ws_conn *conn, size_t room, size_t *size)
 {
     struct ws_host *host = conn->door->host;
-    size_t room = WS_READ_SIZE;
-    uint8_t *place = conn->is_deaf ? NULL : ws_reader_place(&conn->reader, &room);
-    if (place == NULL) {
-        place = host->read_buffer;
-        room = sizeof(host->read_buffer);
-    }
+    size_t frame_room = room;
+    uint8_t *place = conn->is_deaf ? NULL : ws_reader_place(&conn->reader, &frame_room);
+    room = place == NULL ? room : frame_room;
+    place = place == NULL ? host->read_buffer : place;
     enum ws_io result = ws_io_read(conn, place, room, size);
     if (result == WS_IO_DONE) {
         conn->heard_ms = uv_now(host->loop);
@@ -180,6 +178,7 @@ hear_unread(struct ws_conn *conn)
 bool
 ws_read(struct ws_conn *conn)
 {
+    const size_t share = WS_FIRST_READ_SIZE << conn->read_doublings;
     size_t sum = 0;
     enum ws_io result;
     if (conn->is_paused || conn->detaches) {
@@ -191,9 +190,10 @@ ws_read(struct ws_conn *conn)
     }
     do {
         size_t size = 0;
-        result = read_once(conn, &size);
+        result = read_once(conn, share, &size);
         sum += size;
-    } while (conn->reads_on && sum < WS_READ_SIZE && conn->state < WS_CONN_KILLED);
+    } while (conn->reads_on && sum < share && conn->state < WS_CONN_KILLED);
+    conn->read_doublings = sum < share ? 0u : conn->read_doublings + (share < WS_READ_SIZE);
     if (result == WS_IO_ENDED || result == WS_IO_FAILED) {
         conn->reads_on = false;
         ws_conn_lose(conn);
