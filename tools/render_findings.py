@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""render_findings.py [--check] - write the table of outages and symptoms in docs/reference/findings.md from findings_table.c."""
+"""render_findings.py [--check] - write the table of outages and symptoms in docs/reference/findings.md from finding_kinds.def."""
 import re
 import sys
 from pathlib import Path
@@ -15,13 +15,13 @@ SCOPES = {
 
 def render(source: str) -> str:
     """One row for each kind that explains, is explained or succeeds, in the order of their precedence."""
-    found = re.findall(r'^    \[FINDING_(\w+)\] = \{ "([^"]*)"(.*?) \},$', source, re.MULTILINE | re.DOTALL)
+    found = re.findall(r'^KIND\(FINDING_(\w+), "([^"]*)"(.*?)\)$', source, re.MULTILINE | re.DOTALL)
     rows = {kind: (name, rest) for kind, name, rest in found}
     table = HEAD
     for name, rest in rows.values():
         scope = re.search(r"EXPLAINS\((\w+)\)", rest)
         former = re.search(r"SUCCEEDS\((\w+)\)", rest)
-        explains = SCOPES[scope[1]] if scope else "its function's `breakers-open`, in the list only" if ".explains_breaker" in rest else ""
+        explains = SCOPES[scope[1]] if scope else "its function's `breakers-open`" if ".explains_breaker" in rest else ""
         cells = [explains, "yes" if "SYMPTOM" in rest else "", f"`{rows[former[1]][0]}`" if former else ""]
         if any(cells):
             table += f"| `{name}` | {' | '.join(cells)} |\n".replace("|  ", "| ")
@@ -31,10 +31,10 @@ def render(source: str) -> str:
 def main() -> int:
     page = ROOT / "docs/reference/findings.md"
     before = page.read_text(encoding="utf-8")
-    table = render((ROOT / "src/admin/health/findings_table.c").read_text(encoding="utf-8"))
+    table = render((ROOT / "src/admin/health/finding_kinds.def").read_text(encoding="utf-8"))
     after, count = re.subn(re.escape(HEAD) + r"(?:\|.*\n)*", lambda _: table, before)
     if count != 1 or (sys.argv[1:] == ["--check"] and after != before):
-        print("docs/reference/findings.md differs from findings_table.c; run tools/render_findings.py")
+        print("docs/reference/findings.md differs from finding_kinds.def; run tools/render_findings.py")
         return 1
     if after != before:
         page.write_text(after, encoding="utf-8")

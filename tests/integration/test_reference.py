@@ -137,8 +137,8 @@ class MetricsAndAlertsTest(SharedTest):
         self.assertEqual({NAME.search(row[0])[1] for row in rows(page["Built-in alerts"], "alert")}, set(built_in))
 
     def test_the_runbook_names_the_alerts_that_a_sibling_makes_warnings(self):
-        table = Path(ROOT, "src/admin/health/findings_table.c").read_text(encoding="utf-8")
-        outages = set(re.findall(r'= \{ "([^"]+)".*HARM_CLUSTER,', table))
+        table = Path(ROOT, "src/admin/health/finding_kinds.def").read_text(encoding="utf-8")
+        outages = set(re.findall(r'KIND\(\w+, "([^"]+)".*HARM_CLUSTER,', table))
         introduction = task_pages.sections("runbook/alerts.md")["Alerts about the cluster"].partition("|")[0]
         self.assertEqual(set(NAME.findall(introduction)), outages)
 

@@ -109,7 +109,7 @@ symptom_alerts(const struct finding *outage, struct finding symptom, uint64_t af
     struct findings *findings = &admin_us.alerts.findings;
     struct now now = findings->now;
     now.mono = instant_after(now.mono, after_s * SEC_NS);
-    findings_begin_round(findings, now);
+    findings_begin_round(&admin_us, now);
     findings_note_sibling_outages(&admin_us);
     if (outage != NULL) {
         findings_report(&admin_us, outage);

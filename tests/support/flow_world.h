@@ -66,7 +66,7 @@ static inline void
 run_round(void)
 {
     ledger_update(&admin.state->usage.ledger, rig.now.mono);
-    findings_begin_round(&admin.alerts.findings, rig.now);
+    findings_begin_round(&admin, rig.now);
     findings_check_cluster(&admin);
     findings_check_link(&admin, admin_site == HUB ? UPSTREAM : TO_HUB);
     flows_check(&admin);
@@ -105,17 +105,25 @@ open_flows(void)
     watch(10);
 }
 
-/* The first finding with this id; or NULL. */
+/* The first finding with this id and subject; or NULL. A subject of NULL is any. */
 static inline const json_t *
-find_finding(const char *id)
+find_finding_of(const char *id, const char *subject)
 {
     const json_t *list = findings_list(&admin.alerts.findings);
     for (size_t i = 0; i < json_array_size(list); i++) {
-        if (span_is(admin_get_span(json_array_get(list, i), "id"), id)) {
-            return json_array_get(list, i);
+        const json_t *item = json_array_get(list, i);
+        if (span_is(admin_get_span(item, "id"), id) &&
+            (subject == NULL || span_is(admin_get_span(item, "subject"), subject))) {
+            return item;
         }
     }
     return NULL;
+}
+
+static inline const json_t *
+find_finding(const char *id)
+{
+    return find_finding_of(id, NULL);
 }
 
 #endif

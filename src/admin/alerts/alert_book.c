@@ -30,13 +30,19 @@ alert_severity_bit(const char *severity)
     return 0;
 }
 
+/* What the index finds an alert by. */
+struct alert_key {
+    struct span rule, subject, condition;
+    uint64_t hash;
+};
+
 static bool
-is_same(const void *item, const void *key)
+has_key(const void *item, const void *key)
 {
     const struct alert *alert = item;
-    const struct alert *other = key;
-    return strcmp(alert->rule, other->rule) == 0 && strcmp(alert->subject, other->subject) == 0 &&
-           strcmp(alert->condition, other->condition) == 0;
+    const struct alert_key *wanted = key;
+    return span_is(wanted->subject, alert->subject) && span_is(wanted->rule, alert->rule) &&
+           span_is(wanted->condition, alert->condition);
 }
 
 void
@@ -46,7 +52,7 @@ alert_book_init(struct alert_book *book, struct log *log)
     mem_init(&book->mem, MEMORY_MAX);
     list_init(&book->now);
     list_init(&book->past);
-    map_init(&book->index, &book->mem, is_same);
+    map_init(&book->index, &book->mem, has_key);
 }
 
 struct alert *
@@ -132,67 +138,62 @@ alert_add_remark(struct alert *alert, const char *remark)
     }
 }
 
-/* An alert with only the members by which the index finds it. */
-static struct alert
+/* The text as an alert stores it: up to a NUL, and cut. */
+static struct span
+cut_text(struct span text, size_t size_max)
+{
+    return printable_cut(span_part(text, 0, span_find(text, '\0')), size_max);
+}
+
+static struct alert_key
 key_of(const struct alert_fault *fault)
 {
-    static const struct hash_key key = { 0 };
-    struct alert alert = { .state = ALERT_PENDING };
-    copy_text(alert.condition, sizeof(alert.condition), span_from_text(fault->condition));
-    copy_text(alert.rule, sizeof(alert.rule), fault->rule);
-    copy_text(alert.subject, sizeof(alert.subject), fault->subject);
-    alert.hash = hash_fold(
-        &key, hash_fold(&key, 0, span_from_text(alert.rule)), span_from_text(alert.subject));
-    return alert;
+    struct alert_key key = { cut_text(fault->rule, ALERT_NAME_SIZE_MAX),
+        cut_text(fault->subject, ALERT_SUBJECT_SIZE_MAX),
+        .condition = cut_text(span_from_text(fault->condition), ALERT_CONDITION_SIZE_MAX) };
+    key.hash =
+        hash_fold(&(struct hash_key){}, hash_bytes(&(struct hash_key){}, key.rule), key.subject);
+    return key;
+}
+
+static void
+remove_from_index(struct alert_book *book, const struct alert *alert)
+{
+    const struct alert_key key = key_of(&(struct alert_fault){ span_from_text(alert->rule),
+        span_from_text(alert->subject), .condition = alert->condition });
+    (void)map_remove(&book->index, key.hash, &key);
 }
 
 const struct alert *
 alert_book_find_firing(const struct alert_book *book, const struct alert_fault *fault)
 {
-    const struct alert key = key_of(fault);
+    const struct alert_key key = key_of(fault);
     const struct alert *alert = map_find(&book->index, key.hash, &key);
     return alert != NULL && alert->state == ALERT_FIRING ? alert : NULL;
-}
-
-bool
-alert_book_is_acknowledged(
-    const struct alert_book *book, const char *condition, struct span subject)
-{
-    bool is_acknowledged = false;
-    for (const struct alert *alert = NULL; (alert = alert_next(&book->now, alert)) != NULL;) {
-        if (alert->state == ALERT_FIRING && strcmp(alert->condition, condition) == 0 &&
-            span_is(subject, alert->subject)) {
-            if (alert->acknowledged_at.ns == 0) {
-                return false;
-            }
-            is_acknowledged = true;
-        }
-    }
-    return is_acknowledged;
 }
 
 /* NULL: no memory. */
 static struct alert *
 find_or_begin(struct alert_book *book, const struct alert_fault *fault, struct now now)
 {
-    struct alert fresh = key_of(fault);
-    fresh.since = now.mono;
-    fresh.began_at = now.wall;
-    struct alert *alert = map_find(&book->index, fresh.hash, &fresh);
+    const struct alert_key key = key_of(fault);
+    struct alert *alert = map_find(&book->index, key.hash, &key);
     if (alert != NULL) {
         return alert;
     }
     trim_past(book, true);
     alert = mem_take(&book->mem, sizeof(*alert));
-    if (alert == NULL || !map_insert(&book->index, fresh.hash, alert)) {
+    if (alert == NULL || !map_insert(&book->index, key.hash, alert)) {
         mem_give(&book->mem, alert, alert == NULL ? 0 : sizeof(*alert));
         book->lost++;
         return NULL;
     }
-    *alert = fresh;
-    alert->number = ++book->number;
-    (void)snprintf(
-        alert->id, sizeof(alert->id), "%s:%s:%" PRIu64, fresh.rule, fresh.subject, alert->number);
+    *alert = (struct alert){ .number = ++book->number, .since = now.mono, .began_at = now.wall };
+    copy_text(alert->rule, sizeof(alert->rule), key.rule);
+    copy_text(alert->subject, sizeof(alert->subject), key.subject);
+    copy_text(alert->condition, sizeof(alert->condition), key.condition);
+    (void)snprintf(alert->id, sizeof(alert->id), "%.*s:%.*s:%" PRIu64, SPAN_ARGS(key.rule),
+        SPAN_ARGS(key.subject), alert->number);
     list_push(&book->now, &alert->link);
     return alert;
 }
@@ -374,7 +375,7 @@ alert_book_restore(
 void
 alert_book_close(struct alert_book *book, struct alert *alert, struct wall resolved_at)
 {
-    (void)map_remove(&book->index, alert->hash, alert);
+    remove_from_index(book, alert);
     alert->state = ALERT_RESOLVED;
     alert->resolved_at = resolved_at;
     list_remove(&alert->link);
@@ -405,7 +406,7 @@ alert_book_end_round(struct alert_book *book, struct now now)
             alert->is_found = true;
         }
         if (!alert->is_found && alert->state == ALERT_PENDING) {
-            (void)map_remove(&book->index, alert->hash, alert);
+            remove_from_index(book, alert);
             forget(book, alert);
         } else if (!alert->is_found) {
             resolve(book, alert, now);

@@ -15,9 +15,10 @@
 #include "base/map.h"
 #include "base/mem.h"
 
-#define ALERT_NAME_SIZE_MAX    64u
-#define ALERT_SUBJECT_SIZE_MAX 96u
-#define ALERT_MESSAGE_SIZE_MAX 255u
+#define ALERT_NAME_SIZE_MAX      64u
+#define ALERT_CONDITION_SIZE_MAX 23u
+#define ALERT_SUBJECT_SIZE_MAX   96u
+#define ALERT_MESSAGE_SIZE_MAX   255u
 
 /* The last alerts that have ended are kept for reading. Older ones stay while a webhook has not heard of their end. */
 #define ALERTS_PAST_MAX 200u
@@ -78,7 +79,7 @@ struct alert {
     char id[ALERT_NAME_SIZE_MAX + ALERT_SUBJECT_SIZE_MAX + 24]; /* "link-down:eu:3" */
     char rule[ALERT_NAME_SIZE_MAX + 1];
     char subject[ALERT_SUBJECT_SIZE_MAX + 1];
-    char condition[24];
+    char condition[ALERT_CONDITION_SIZE_MAX + 1];
     char severity[12];
     int64_t value_billionths; /* of the last round that found it */
     int64_t limit_billionths;
@@ -105,7 +106,6 @@ struct alert {
     struct instant since;        /* began_at, or its restoration */
     struct alert_item items[16]; /* the first that it has had */
     /* Private. */
-    uint64_t hash;
     uint32_t item_count;     /* in this round */
     uint32_t item_cause;     /* of this round's first item */
     bool had_items;          /* in an earlier round */
@@ -139,9 +139,6 @@ const struct alert *alert_book_tell(
 /* NULL: no alert of this rule and subject fires. */
 const struct alert *alert_book_find_firing(
     const struct alert_book *book, const struct alert_fault *fault);
-/* Whether alerts with this condition and subject fire, of whatever rules, and all of them are acknowledged. */
-bool alert_book_is_acknowledged(
-    const struct alert_book *book, const char *condition, struct span subject);
 /* Put a remark before the alert's message, unless it is there already. It stays until a round finds the fault again. */
 void alert_add_remark(struct alert *alert, const char *remark);
 void alert_book_end_round(struct alert_book *book, struct now now);

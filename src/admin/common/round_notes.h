@@ -23,16 +23,22 @@ struct note_key {
 };
 
 struct round_note {
-    struct round_note *next; /* in the order of writing */
+    struct round_note *next; /* of its type, in the order of writing */
     struct note_key key;     /* its texts end with NUL */
     max_align_t value[];
+};
+
+/* The notes of one type, so that a visit does not pass those of others. */
+struct note_chain {
+    struct note_chain *next;
+    struct round_note *first;
+    struct round_note *newest;
 };
 
 struct note_set {
     struct arena arena;
     struct map by_key;
-    struct round_note *first;
-    struct round_note *newest;
+    struct note_chain *chains;
     bool is_incomplete; /* a note has found no memory */
 };
 
@@ -68,13 +74,15 @@ struct round_notes {
 
 /* Visit the notes of one type in a struct note_set. The loop may add notes. */
 #define NOTES_EACH(tag_, item_, set_)                                                              \
-    for (const struct tag_ *item_ = NULL; (item_ = round_notes_next(set_, #tag_, item_)) != NULL;)
+    for (const struct tag_ *item_ = NULL;                                                          \
+         (item_ = round_notes_next(set_, NOTE_KEY(tag_, SPAN_NONE), item_)) != NULL;)
 
 void *round_notes_put(struct round_notes *notes, const struct note_key *key);
 const void *round_notes_get(
     const struct round_notes *notes, bool of_last, const struct note_key *key);
 const void *round_notes_get_latest(const struct round_notes *notes, const struct note_key *key);
-const void *round_notes_next(const struct note_set *set, const char *type, const void *value);
+const void *round_notes_next(
+    const struct note_set *set, const struct note_key *type, const void *value);
 
 /* The key of a note from NOTES_EACH. */
 const struct note_key *round_notes_key(const void *value);

@@ -18,15 +18,9 @@ struct admin_bridge;
 
 #define ADMIN_ALERTS_ROUND_NS (UINT64_C(1) * SEC_NS)
 
-/* A round passes over all links twice. A hub does so in slices, so that its calls do not wait for the whole round. */
-#define ADMIN_ALERTS_SLICE_LINKS    128u
+/* A round passes over all links. A hub does so in slices, so that its calls do not wait for the whole round. */
+#define ADMIN_ALERTS_SLICE_LINKS    64u
 #define ADMIN_ALERTS_SLICE_PAUSE_NS (10 * MS_NS)
-
-enum alert_stage {
-    ALERT_STAGE_IDLE = 0,
-    ALERT_STAGE_FINDINGS, /* the findings of each link */
-    ALERT_STAGE_RULES,    /* the configured rules for each link */
-};
 
 struct admin_alerts {
     struct alert_book book;
@@ -35,8 +29,8 @@ struct admin_alerts {
     void (*judge_state)(struct admin_bridge *admin, struct now now); /* of the records; or NULL */
     struct instant due; /* of the next slice or round */
     struct instant round_began_at;
-    enum alert_stage stage;
-    uint32_t next_link; /* of the stage */
+    bool is_round_open;
+    uint32_t next_link; /* of that round */
     bool is_outdated;   /* the configuration has changed since the last round */
     struct findings findings;
     struct admin_silences silences;
@@ -50,7 +44,7 @@ void admin_alerts_follow(struct admin_alerts *alerts, const struct config_alerts
 /* After each step of the bridge. */
 void admin_alerts_notice(struct admin_bridge *admin, struct now now);
 
-/* Continue the open round, or begin one. It stays open if it needs more than `link_count` visits of links. */
+/* Continue the open round, or begin one. It stays open if it has visited `link_count` links, or many functions. UINT32_MAX ends it. */
 void admin_alerts_run_slice(struct admin_bridge *admin, struct now now, uint32_t link_count);
 
 /* A whole round at once, also of the findings. */
@@ -59,19 +53,15 @@ void admin_alerts_run_round(struct admin_bridge *admin, struct now now);
 /* A round at once if the configuration has changed since the last one, whose findings may name a removed link. */
 void admin_alerts_refresh(struct admin_bridge *admin, struct now now);
 
-/* The verdict of /v1/status. It calls no traffic interrupted before the siblings could say whether they carry it. */
-json_t *admin_alerts_describe_status(
-    const struct admin_bridge *admin, const struct admin_call *call);
-
 /* After the loop. */
 void admin_alerts_end(struct admin_alerts *alerts);
 
 /* admin_alerts_siblings.c: the member "sends" of /v1/partners, {key of an alert: [whether it has been sent, when it has fired in ms, the hashes of its items]}. */
 json_t *admin_alerts_list_sent(const struct admin_alerts *alerts);
 bool admin_alerts_is_sent_by_sibling(const struct alert_sender *sender, const struct alert *alert);
-/* Whether this bridge has a webhook, and the sibling with this entry does not send its alert to it. */
-bool admin_alerts_misses_webhook(
-    const struct admin_alerts *alerts, const json_t *sibling, const struct alert_fault *fault);
+/* Whether this bridge has a webhook, and the sibling does not send its alert to it. */
+bool admin_alerts_misses_webhook(const struct admin_alerts *alerts,
+    const struct sibling_view *sibling, const struct alert_fault *fault);
 
 /* /v1/alerts; `self` is a struct admin_bridge. */
 void admin_alerts_serve(void *self, const struct admin_call *call);

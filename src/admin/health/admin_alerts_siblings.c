@@ -115,11 +115,11 @@ admin_alerts_is_sent_by_sibling(const struct alert_sender *sender, const struct 
 }
 
 bool
-admin_alerts_misses_webhook(
-    const struct admin_alerts *alerts, const json_t *sibling, const struct alert_fault *fault)
+admin_alerts_misses_webhook(const struct admin_alerts *alerts, const struct sibling_view *sibling,
+    const struct alert_fault *fault)
 {
     const struct alert_sender *sender = &alerts->sender;
     return sender->target.url != NULL &&
-           json_object_get(json_object_get(sibling, "sends"),
+           json_object_get(sibling->sends,
                key_of(sender, fault->severity, fault->rule, fault->subject).text) == NULL;
 }

@@ -33,10 +33,6 @@ struct symptom_notes {
     struct outage cause;
 };
 
-struct failing_function {
-    const char *finding_id;
-};
-
 #define NO_OUTAGE ((struct outage){ .exists = false })
 
 static enum finding_kind
@@ -220,9 +216,14 @@ explain_symptom(
 
 const char *
 findings_explain(struct findings *findings, const struct finding *finding,
-    const struct alert *firing, bool is_silenced)
+    const struct finding_standing *standing)
 {
+    if (finding->is_of_new_partner) {
+        return FINDING_NEW_PARTNER;
+    }
     const struct finding_row *row = finding_row(finding->kind);
+    const struct alert *firing = standing->firing;
+    bool is_silenced = standing->is_silenced;
     enum finding_kind cause = row->is_symptom
                                   ? explain_symptom(findings, finding, firing != NULL, is_silenced)
                                   : FINDING_KIND_COUNT;
@@ -231,6 +232,10 @@ findings_explain(struct findings *findings, const struct finding *finding,
                                           row->impact == FINDING_TRAFFIC_FAILS);
     if (finding->kind == FINDING_FAILURES) {
         NOTE(findings, link_notes, finding->link)->has_failures_rule = true;
+    }
+    if (row->explains_breaker && !finding->has_ended && finding->function.name.size > 0) {
+        NOTE(findings, failing_function, finding->function.name, .detail = finding->link)
+            ->finding_id = row->id;
     }
     /* Once a sibling has taken over, calls that still fail have another cause, which a mere warning must not hide. */
     bool is_covered = finding->kind == FINDING_LINK_DOWN && finding->is_mild &&
@@ -244,20 +249,9 @@ findings_explain(struct findings *findings, const struct finding *finding,
     if (finding->kind == FINDING_CALLS_REFUSED && cause != FINDING_KIND_COUNT && !is_intended) {
         pass_on_source_outage(findings, finding);
     }
-    return cause == FINDING_KIND_COUNT ? NULL : finding_row(cause)->id;
-}
-
-const char *
-findings_explain_breaker(struct findings *findings, const struct finding *finding)
-{
-    const struct span name = finding->function.name;
-    if (finding_row(finding->kind)->explains_breaker && !finding->has_ended && name.size > 0) {
-        NOTE(findings, failing_function, name, .detail = finding->link)->finding_id =
-            finding_row(finding->kind)->id;
-    }
-    return finding->kind == FINDING_BREAKERS_OPEN
-               ? NOTED_LATELY(findings, failing_function, name, .detail = finding->link)->finding_id
-               : NULL;
+    return is_silenced                   ? FINDING_SILENCED
+           : cause != FINDING_KIND_COUNT ? finding_row(cause)->id
+                                         : finding->explained_by;
 }
 
 /* The subject in the id of an alert, "RULE:SUBJECT:NUMBER". That of a shared alert differs from the finding's. */
@@ -273,8 +267,8 @@ subject_in_id(struct span id, struct span rule)
 
 /* One sibling may carry a link's calls and another its topics, and only the first notices lost functions. */
 static void
-note_sibling_outage(
-    struct admin_alerts *alerts, const json_t *sibling, const struct finding_item *item)
+note_sibling_outage(struct admin_alerts *alerts, const struct sibling_view *sibling,
+    const struct finding_item *item)
 {
     const struct finding_row *row = finding_row(item->kind);
     if (row->explains == SCOPE_NONE || row->impact != FINDING_TRAFFIC_FAILS ||
@@ -283,7 +277,7 @@ note_sibling_outage(
     }
     const struct finding outage = { item->kind, span_from_text(item->subject),
         .link = span_from_text(item->link), .function.name = span_from_text(item->function) };
-    const struct span rule = span_from_text(row->alert != NULL ? row->alert : row->id);
+    const struct span rule = span_from_text(row->id);
     const struct alert_fault fault = { .rule = rule,
         .subject = subject_in_id(span_from_text(item->alert), rule),
         .condition = row->condition,
@@ -307,19 +301,9 @@ note_sibling_outage(
 void
 findings_note_sibling_outages(struct admin_bridge *admin)
 {
-    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        const json_t *sibling = admin->siblings.slots[i].entry;
-        struct finding_item item;
-        for (size_t at = 0; findings_next_at_sibling(sibling, &at, &item);) {
-            note_sibling_outage(&admin->alerts, sibling, &item);
+    EACH_SIBLING (sibling, &admin->alerts.findings.siblings) {
+        EACH_FINDING (item, sibling->findings) {
+            note_sibling_outage(&admin->alerts, sibling, item);
         }
     }
-}
-
-bool
-findings_has_rule_alert(const struct findings *findings, const struct finding *finding)
-{
-    return finding->kind == FINDING_CALLS_REFUSED && finding->rule == NULL &&
-           !finding->function.is_down &&
-           NOTED(findings, link_notes, finding->link)->has_failures_rule;
 }

@@ -2,6 +2,13 @@
 /* finding_memory.c - what a round remembers of the previous ones: how long a finding has lasted, and whether its harm has stopped. */
 #include "admin/health/findings.h"
 
+struct instant
+findings_instant_of(struct now now, struct wall then)
+{
+    uint64_t age_ns = wall_between(then, now.wall);
+    return (struct instant){ now.mono.ns > age_ns ? now.mono.ns - age_ns : 1 };
+}
+
 void
 findings_backdate(struct findings *findings, const struct finding *finding)
 {
@@ -35,6 +42,18 @@ findings_has_lasted(struct findings *findings, const struct finding *finding,
     /* Without memory for its timer, a finding is shown early rather than never. */
     return findings->notes.open.is_incomplete ||
            instant_between(since, findings->now.mono) >= seconds * SEC_NS;
+}
+
+enum finding_party
+findings_keep_party(
+    struct findings *findings, const struct finding *about, enum finding_party party, bool keeps)
+{
+    const struct note_key *key =
+        NOTE_KEY(finding_notes, about->subject, .detail = about->rule_id, .number = about->kind);
+    const struct finding_notes *last = round_notes_get(&findings->notes, true, key);
+    struct finding_notes *notes = round_notes_put(&findings->notes, key);
+    notes->party = keeps ? last->party : party;
+    return notes->party;
 }
 
 bool

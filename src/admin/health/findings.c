@@ -3,23 +3,23 @@
 #include "admin/health/findings.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
 
-#include "admin/store/admin_state_parts.h"
 #include "admin/views/admin_bridge.h"
-#include "base/minmax.h"
 #include "core/member/peers/roster.h"
 
 #define CLOCK_OFFSET_MAX_NS ((int64_t)ROSTER_CLOCK_OFFSET_MAX_NS)
 
 void
-findings_begin_round(struct findings *findings, struct now now)
+findings_begin_round(struct admin_bridge *admin, struct now now)
 {
-    json_memory_begin_task();
+    struct findings *findings = &admin->alerts.findings;
+    findings_resume_round(admin, now);
     findings->next = (struct finding_results){ .has_begun = true,
         .messages = json_object(),
         .acknowledged = json_object(),
         .runs = json_object() };
-    findings->now = now;
     counter_log_begin_round(&findings->counters);
 }
 
@@ -27,13 +27,21 @@ void
 findings_pause_round(struct findings *findings)
 {
     findings->next.is_incomplete |= json_memory_has_failed();
+    sibling_views_destroy(&findings->siblings);
 }
 
 void
-findings_resume_round(struct findings *findings, struct now now)
+findings_resume_round(struct admin_bridge *admin, struct now now)
 {
     json_memory_begin_task();
-    findings->now = now;
+    admin->alerts.findings.now = now;
+    sibling_views_read(&admin->alerts.findings.siblings, admin);
+}
+
+bool
+findings_is_young(const struct admin_bridge *admin, uint64_t age_ns)
+{
+    return instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) < age_ns;
 }
 
 static void
@@ -49,6 +57,7 @@ findings_destroy(struct findings *findings)
 {
     release_results(&findings->shown);
     release_results(&findings->next);
+    sibling_views_destroy(&findings->siblings);
     round_notes_destroy(&findings->notes);
     counter_log_destroy(&findings->counters);
 }
@@ -73,44 +82,69 @@ waits_for_harm(const struct finding *finding)
            (finding->rule != NULL || finding_row(finding->kind)->fires_after_s > 0);
 }
 
-/* false: the finding has no alert. `fault` may borrow from `group`. Without `group`, it is the function's own alert. */
-static bool
+/* The rule's limit, in the unit of its alert's value. */
+static int64_t
+limit_billionths_of(const struct config_alert *rule)
+{
+    static const int64_t units[CONDITION_COUNT] = { [CONDITION_AVAILABILITY] = 1000,
+        [CONDITION_FAILURES] = 1000,
+        [CONDITION_SUCCESS_RATE] = 1000,
+        [CONDITION_PRUNES] = SEC_NS,
+        [CONDITION_CERTIFICATE] = 1,
+        [CONDITION_LATENCY] = 1 };
+    return rule->when == CONDITION_LINK_DOWN ? (int64_t)SEC_NS
+                                             : (int64_t)rule->limit_value * units[rule->when];
+}
+
+/* The finding's own alert under `rule`, or with NULL its built-in one. Its condition is NULL if there is none. */
+static struct alert_fault
 describe_alert(const struct admin_bridge *admin, const struct finding *finding,
-    struct alert_fault *fault, struct finding_group *group)
+    const struct config_alert *rule)
 {
     const struct finding_row *row = finding_row(finding->kind);
-    const struct alert_fault built_in = {
-        .rule = span_from_text(row->alert != NULL ? row->alert : row->id),
+    struct alert_fault fault = {
+        .rule = span_from_text(finding_row(finding_alert_kind(finding->kind))->id),
         .subject =
             finding->alert_subject.size > 0 ? finding->alert_subject : subject_of(admin, finding),
-        /* The finding with that subject may have the present fault. */
-        .yields_message = finding->alert_subject.size > 0 && finding->has_ended,
         .condition = row->condition,
         .severity = finding->is_mild ? "warning" : row->severity,
         .for_ns =
             finding->function.is_down ? 0 : (row->fires_after_s + finding->alert_delay_s) * SEC_NS,
         .value_billionths = finding->value_billionths,
         .message = finding->alert_message != NULL ? finding->alert_message : finding->cause,
+        .keeps_message = finding->is_returning,
+        /* The finding with that subject may have the present fault. */
+        .yields_message = rule == NULL && finding->alert_subject.size > 0 && finding->has_ended,
+        .has_stopped = finding->has_ended,
     };
-    *fault = finding->rule != NULL ? *finding->rule : built_in;
-    fault->has_stopped = finding->has_ended;
-    if (group != NULL && findings_find_group(&admin->alerts.findings, finding, group)) {
-        fault->subject =
-            subject_of(admin, &(struct finding){ .subject = span_from_text(group->subject.text) });
-        fault->message = group->cause.text;
-        fault->is_summary = true;
-        fault->keeps_message = group->is_of_others;
-        fault->yields_message = false;
+    if (rule != NULL) {
+        bool only_warns = finding_is_covered(finding) && strcmp(rule->severity, "critical") == 0;
+        fault.rule = span_from_text(rule->name);
+        fault.condition = config_condition_name(rule->when);
+        fault.severity = only_warns ? "warning" : rule->severity;
+        fault.for_ns = rule->for_ns;
+        fault.limit_billionths = limit_billionths_of(rule);
     }
-    if (waits_for_harm(finding)) {
-        fault->for_ns = UINT64_MAX;
-    }
-    return admin->alerts.config->enabled && fault->condition != NULL;
+    fault.for_ns = waits_for_harm(finding) ? UINT64_MAX : fault.for_ns;
+    fault.condition = admin->alerts.config->enabled ? fault.condition : NULL;
+    return fault;
+}
+
+static const struct alert *
+find_firing(const struct admin_bridge *admin, const struct alert_fault *fault)
+{
+    return fault->condition == NULL ? NULL : alert_book_find_firing(&admin->alerts.book, fault);
+}
+
+static bool
+is_acknowledged(const struct alert *alert)
+{
+    return alert != NULL && alert->acknowledged_at.ns != 0;
 }
 
 static enum finding_severity
 severity_of(struct findings *findings, const struct finding *finding, const struct alert *alert,
-    bool is_silenced)
+    bool is_known)
 {
     const struct finding_row *row = finding_row(finding->kind);
     bool alerts = alert != NULL && (alert->state == ALERT_FIRING || !waits_for_harm(finding));
@@ -118,9 +152,7 @@ severity_of(struct findings *findings, const struct finding *finding, const stru
         return FINDING_SEVERITY_NOTE;
     }
     /* An acknowledgement or a silence cannot make a broken bridge look healthy. */
-    bool is_known = is_silenced || finding->is_acknowledged ||
-                    (alert != NULL && alert->acknowledged_at.ns != 0);
-    if (is_known && row->impact != FINDING_BRIDGE_FAILS) {
+    if ((is_known || is_acknowledged(alert)) && row->impact != FINDING_BRIDGE_FAILS) {
         return FINDING_SEVERITY_ACKNOWLEDGED;
     }
     /* The timer runs on while the harm pauses, as when a fault changes its form. */
@@ -140,15 +172,15 @@ find_start(struct admin_bridge *admin, const struct finding *finding)
     /* Imported topics, which have an origin, share their alert, and each has its own start. */
     bool has_own_alert = finding->kind == FINDING_FUNCTION_LOST ||
                          (finding->kind == FINDING_TOPICS_STOPPED && finding->origin.size == 0);
-    const struct alert *alert = has_own_alert ? findings_find_own_firing(admin, finding) : NULL;
+    const struct alert *alert = has_own_alert ? findings_standing_of(admin, finding).own : NULL;
     if (alert == NULL) {
         return since;
     }
     /* Only the wall time of a restored alert goes back before this process. */
     const struct now started = admin->admin.started;
-    uint64_t earlier_ns = min_u64(wall_between(alert->began_at, started.wall), started.mono.ns - 1);
-    return instant_earlier(
-        since, earlier_ns > 0 ? (struct instant){ started.mono.ns - earlier_ns } : alert->since);
+    return instant_earlier(since, alert->began_at.ns < started.wall.ns
+                                      ? findings_instant_of(started, alert->began_at)
+                                      : alert->since);
 }
 
 static const char *
@@ -191,8 +223,7 @@ append(struct admin_bridge *admin, const struct finding *finding, const struct a
         .remedy =
             finding->remedy != NULL ? keep(findings, span_from_text(finding->remedy)) : row->remedy,
         .group = row->group, .runbook = keep(findings, span_from_text(runbook.text)),
-        .function_count = function->count,
-        .is_covered = finding->is_mild && row->explains != SCOPE_NONE,
+        .function_count = function->count, .is_covered = finding_is_covered(finding),
         .is_uncovered = finding->is_uncovered, .is_uncertain = finding->is_uncertain,
         .has_stopped = finding->has_ended };
     *NOTE(findings, finding_item, SPAN_NONE, .number = findings->next.item_count++) = item;
@@ -218,99 +249,22 @@ findings_is_silenced(const struct admin_bridge *admin, const struct finding *fin
                                                                           : SPAN_NONE });
 }
 
-const struct alert *
-findings_find_firing(const struct admin_bridge *admin, const struct finding *finding)
+struct finding_standing
+findings_standing_of(const struct admin_bridge *admin, const struct finding *finding)
 {
-    struct alert_fault fault;
-    struct finding_group group;
-    return describe_alert(admin, finding, &fault, &group)
-               ? alert_book_find_firing(&admin->alerts.book, &fault)
-               : NULL;
-}
-
-const struct alert *
-findings_find_own_firing(const struct admin_bridge *admin, const struct finding *finding)
-{
-    struct alert_fault fault;
-    return describe_alert(admin, finding, &fault, NULL)
-               ? alert_book_find_firing(&admin->alerts.book, &fault)
-               : NULL;
-}
-
-bool
-findings_is_acknowledged(const struct admin_bridge *admin, const struct finding *finding)
-{
-    const struct alert *shared = findings_find_firing(admin, finding);
-    const struct alert *own = findings_find_own_firing(admin, finding);
-    return finding->is_acknowledged || (shared != NULL && shared->acknowledged_at.ns != 0) ||
-           (own != NULL && own->acknowledged_at.ns != 0);
-}
-
-static const struct alert *
-find_group_firing(const struct admin_bridge *admin, const struct finding *finding)
-{
-    struct finding_group group;
-    if (finding->function.direction == NULL) {
-        return NULL;
+    struct alert_fault fault = describe_alert(admin, finding, finding->rule);
+    struct finding_standing standing = { .own = find_firing(admin, &fault),
+        .shares_alert = finding_group_is_sharing(&admin->alerts.findings, finding),
+        .is_silenced = findings_is_silenced(admin, finding) };
+    if (finding->function.direction != NULL) {
+        const struct reason group = finding_group_subject(finding);
+        fault.subject = group.text[0] != '\0' ? span_from_text(group.text) : admin->name;
+        standing.of_group = find_firing(admin, &fault);
     }
-    finding_group_describe(finding, 0, &group);
-    return findings_find_firing(
-        admin, &(struct finding){ finding->kind, span_from_text(group.subject.text), .cause = "" });
-}
-
-/*
- * After a start, the group's alert gets its stored acknowledgement back as soon as it begins. Lost
- * functions store their own, so that of the group must not cover them.
- */
-bool
-findings_is_group_acknowledged(const struct admin_bridge *admin, const struct finding *finding)
-{
-    const struct alert *alert = find_group_firing(admin, finding);
-    const struct finding_row *row = finding_row(finding->kind);
-    struct finding_group group;
-    struct reason key;
-    if (alert != NULL || finding->kind != FINDING_FUNCTION_LOST ||
-        finding->function.direction == NULL || admin->state == NULL) {
-        return alert != NULL && alert->acknowledged_at.ns != 0;
-    }
-    finding_group_describe(finding, 0, &group);
-    reason_set(&key, "%s:%s", row->alert != NULL ? row->alert : row->id, group.subject.text);
-    return json_object_get(admin->state->awaited_alerts, key.text) != NULL ||
-           json_object_get(admin->state->acknowledged, key.text) != NULL;
-}
-
-/*
- * Raise a function's own alert beside the one that it shares, since receivers select either by its subject. `shared` may be NULL.
- * Returns the alert that decides whether the finding is acknowledged.
- */
-static const struct alert *
-tell_own_alert(struct admin_bridge *admin, const struct finding *finding,
-    const struct alert *shared, bool is_inhibited)
-{
-    struct alert_fault fault;
-    bool may_begin = !is_inhibited && shared != NULL && shared->acknowledged_at.ns == 0;
-    if (!describe_alert(admin, finding, &fault, NULL) ||
-        !(may_begin || findings_find_own_firing(admin, finding) != NULL)) {
-        return shared;
-    }
-    fault.part_of = shared == NULL ? 0 : shared->number;
-    const struct alert *own =
-        alert_book_tell(&admin->alerts.book, &fault, admin->alerts.findings.now);
-    return own != NULL && own->acknowledged_at.ns != 0 ? own : shared;
-}
-
-/* A rule that stands for the finding's alerts may end before it fires, so their time runs meanwhile. */
-static void
-keep_pending(struct admin_bridge *admin, const struct finding *finding, struct alert_fault fault)
-{
-    struct alert_book *book = &admin->alerts.book;
-    fault.for_ns = UINT64_MAX;
-    const struct alert *shared = alert_book_tell(book, &fault, admin->alerts.findings.now);
-    if (shared != NULL && fault.is_summary && describe_alert(admin, finding, &fault, NULL)) {
-        fault.for_ns = UINT64_MAX;
-        fault.part_of = shared->number;
-        (void)alert_book_tell(book, &fault, admin->alerts.findings.now);
-    }
+    standing.firing = standing.shares_alert ? standing.of_group : standing.own;
+    standing.is_acknowledged = finding->is_acknowledged || is_acknowledged(standing.firing) ||
+                               is_acknowledged(standing.own);
+    return standing;
 }
 
 /* A fault that has changed its form must not look resolved. Of the faults of topics, only that of one topic at the partner's bridge changes it. */
@@ -318,93 +272,162 @@ static void
 keep_former_alert(struct admin_bridge *admin, struct finding finding)
 {
     const struct finding_row *row = finding_row(finding.kind);
-    struct alert_fault fault;
     if (row->succeeds == 0 ||
         (row->harm == HARM_TOPICS &&
             (finding.topic.size == 0 || party_of(&finding) != PARTY_PARTNER_BRIDGE))) {
         return;
     }
     finding.kind = row->succeeds;
-    if (describe_alert(admin, &finding, &fault, NULL) &&
-        alert_book_find_firing(&admin->alerts.book, &fault) != NULL) {
+    const struct alert_fault fault = describe_alert(admin, &finding, finding.rule);
+    if (find_firing(admin, &fault) != NULL) {
         (void)alert_book_tell(&admin->alerts.book, &fault, admin->alerts.findings.now);
     }
 }
 
-bool
-findings_may_be_restored(const struct admin_bridge *admin)
+/* Raise the finding's alert, which may be its group's. An alert that fires already must not look resolved, so `may_begin` only holds back a new one. */
+static const struct alert *
+raise_alert(struct admin_bridge *admin, const struct finding *finding, struct alert_fault fault,
+    bool may_begin)
 {
-    return instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
-           ALERT_RESTORED_NS;
+    fault.item = !may_begin                     ? SPAN_NONE
+                 : finding->alert_item.size > 0 ? finding->alert_item
+                                                : finding->topic;
+    fault.item_cause = party_of(finding);
+    fault.is_item_known = findings_is_young(admin, ALERT_RESTORED_NS);
+    /* A stopped topic has a delay only while its way is open: after a fault, or between two breaks. */
+    fault.is_item_leaving = finding_row(finding->kind)->harm == HARM_TOPICS &&
+                            finding->topic.size > 0 && finding->alert_delay_s > 0;
+    return (may_begin && fault.condition != NULL) || find_firing(admin, &fault) != NULL
+               ? alert_book_tell(&admin->alerts.book, &fault, admin->alerts.findings.now)
+               : NULL;
+}
+
+bool
+findings_is_link_selected(const struct config_alert *rule, struct span link)
+{
+    return rule->link_count == 0 || span_is_one_of(link, rule->links, rule->link_count);
+}
+
+bool
+findings_raise_rules(struct admin_bridge *admin, const struct finding *finding)
+{
+    const struct config_alerts *config = admin->alerts.config;
+    const struct finding_row *row = finding_row(finding->kind);
+    /* The silence of a link does not cover its certificates, whose end no work on it explains. */
+    const struct silence_subject subject = {
+        .link = row->selected_by == CONDITION_CERTIFICATE ? SPAN_NONE : finding->link
+    };
+    uint32_t firing_count = 0;
+    uint32_t acknowledged_count = 0;
+    for (size_t i = 0; row->is_selectable && i < config->rule_count; i++) {
+        const struct config_alert *rule = &config->rules[i];
+        if (rule->when == row->selected_by && findings_is_link_selected(rule, finding->link) &&
+            (rule->when != CONDITION_CERTIFICATE ||
+                finding->value_billionths <= limit_billionths_of(rule))) {
+            const struct alert *alert = raise_alert(admin, finding,
+                describe_alert(admin, finding, rule), !admin_silences_cover(admin, subject));
+            firing_count += alert != NULL && alert->state == ALERT_FIRING;
+            acknowledged_count += is_acknowledged(alert);
+        }
+    }
+    return firing_count > 0 && acknowledged_count == firing_count;
+}
+
+/*
+ * Raise the alert of a function's group, and beside it the function's own, since receivers select either by its subject. Returns the
+ * first. *own becomes the second; or NULL.
+ */
+static const struct alert *
+raise_shared_alert(struct admin_bridge *admin, const struct finding *finding,
+    struct alert_fault fault, bool may_begin, const struct alert **own)
+{
+    const struct reason subject = finding_group_subject(finding);
+    struct reason message;
+    struct alert_fault of_group = fault;
+    of_group.subject = subject.text[0] != '\0' ? span_from_text(subject.text) : admin->name;
+    of_group.keeps_message =
+        !finding_group_write_message(&admin->alerts.findings, finding, &message);
+    of_group.message = message.text;
+    of_group.is_summary = true;
+    of_group.yields_message = false;
+    const struct alert *shared = raise_alert(admin, finding, of_group, may_begin);
+    fault.part_of = shared == NULL ? 0 : shared->number;
+    *own =
+        raise_alert(admin, finding, fault, may_begin && shared != NULL && !is_acknowledged(shared));
+    return shared;
 }
 
 void
 findings_report(struct admin_bridge *admin, const struct finding *finding)
 {
     struct findings *findings = &admin->alerts.findings;
-    struct alert_fault fault;
-    struct finding_group group;
-    bool has_alert = describe_alert(admin, finding, &fault, &group);
-    const struct alert *firing = findings_find_firing(admin, finding);
-    bool is_silenced = findings_is_silenced(admin, finding);
-    const char *explained_by = finding->is_of_new_partner
-                                   ? FINDING_NEW_PARTNER
-                                   : findings_explain(findings, finding, firing, is_silenced);
-    /* The label lets Prometheus tell lost redundancy from an outage. */
-    if (explained_by == NULL && finding->kind == FINDING_LINK_DOWN && finding->is_mild) {
-        explained_by = FINDING_COVERED;
-    }
-    explained_by = is_silenced && !finding->is_of_new_partner ? FINDING_SILENCED : explained_by;
-    bool is_inhibited = explained_by != NULL || findings_has_rule_alert(findings, finding);
-    fault.item = is_inhibited                   ? SPAN_NONE
-                 : finding->alert_item.size > 0 ? finding->alert_item
-                                                : finding->topic;
-    fault.item_cause = party_of(finding);
-    fault.is_item_known = findings_may_be_restored(admin);
-    /* A stopped topic has a delay only while its way is open: after a fault, or between two breaks. */
-    fault.is_item_leaving = finding_row(finding->kind)->harm == HARM_TOPICS &&
-                            finding->topic.size > 0 && finding->alert_delay_s > 0;
-    /* An alert that fires already must not look resolved. */
-    const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
-                                    ? alert_book_tell(&admin->alerts.book, &fault, findings->now)
-                                    : NULL;
-    if (has_alert && is_inhibited && explained_by == NULL) {
-        keep_pending(admin, finding, fault);
-    }
-    const struct alert *deciding =
-        fault.is_summary ? tell_own_alert(admin, finding, alert, is_inhibited) : alert;
+    const struct finding_standing standing = findings_standing_of(admin, finding);
+    const char *explained_by = findings_explain(findings, finding, &standing);
+    bool is_known = !finding->is_of_new_partner && findings_raise_rules(admin, finding);
+    struct alert_fault fault = describe_alert(admin, finding, finding->rule);
+    /* A rule that stands for the finding's alerts may end before it fires, so their time runs meanwhile. */
+    bool yields = finding->kind == FINDING_CALLS_REFUSED && finding->rule == NULL &&
+                  !finding->function.is_down &&
+                  NOTED(findings, link_notes, finding->link)->has_failures_rule;
+    fault.for_ns = yields ? UINT64_MAX : fault.for_ns;
+    const struct alert *own = NULL;
+    const struct alert *alert =
+        standing.shares_alert
+            ? raise_shared_alert(admin, finding, fault, explained_by == NULL, &own)
+            : raise_alert(admin, finding, fault, explained_by == NULL);
+    alert = yields && standing.firing == NULL ? NULL : alert;
     if (alert == NULL || alert->state == ALERT_PENDING) {
         keep_former_alert(admin, *finding);
     }
-    if (has_alert) {
+    if (fault.condition != NULL) {
         /* After a restart, a function's own alert and its group's both fire before it has joined. */
-        bool is_apart = firing != NULL && find_group_firing(admin, finding) == NULL;
+        bool is_apart = standing.firing != NULL && standing.of_group == NULL;
         /* An acknowledged group takes only losses that are acknowledged themselves, as its own are after a restart. */
-        bool is_later = !finding->is_acknowledged && findings_is_group_acknowledged(admin, finding);
-        findings_join_group(findings, finding, !is_apart && !is_silenced && !is_later);
+        bool is_later =
+            !finding->is_acknowledged && findings_is_group_acknowledged(admin, finding, &standing);
+        findings_join_group(findings, finding, !is_apart && !standing.is_silenced && !is_later);
     }
     if (!findings_has_lasted(
             findings, finding, TIMER_FOUND, finding_row(finding->kind)->shown_after_s)) {
         return;
     }
-    enum finding_severity severity = severity_of(findings, finding, deciding, is_silenced);
+    enum finding_severity severity =
+        severity_of(findings, finding, is_acknowledged(own) ? own : alert,
+            is_known || standing.is_silenced || finding->is_acknowledged);
     findings_count_series(findings, finding, explained_by);
-    const char *failure = findings_explain_breaker(findings, finding);
-    explained_by = explained_by != NULL ? explained_by : failure;
     if (findings->next.counts[finding->kind][severity]++ < FINDINGS_OF_KIND_MAX) {
         append(admin, finding, alert, severity, explained_by);
     }
 }
 
 void
+findings_report_within_quota(struct admin_bridge *admin, const struct finding *finding)
+{
+    const struct finding_standing standing = findings_standing_of(admin, finding);
+    if (findings_may_name(admin, finding, &standing)) {
+        findings_report(admin, finding);
+    }
+}
+
+void
+findings_say(struct admin_bridge *admin, const struct finding *finding, const char *format, ...)
+{
+    struct finding with_cause = *finding;
+    struct reason cause;
+    va_list values;
+    va_start(values, format);
+    (void)vsnprintf(cause.text, sizeof(cause.text), format, values);
+    va_end(values);
+    with_cause.cause = cause.text;
+    findings_report(admin, &with_cause);
+}
+
+void
 findings_report_error(struct admin_bridge *admin, enum finding_kind kind, const char *what,
     const char *error, const char *remedy)
 {
-    struct reason cause;
     if (error != NULL && error[0] != '\0') {
-        reason_set(&cause, "%s: %s", what, error);
-        findings_report(
-            admin, &(struct finding){ .kind = kind, .cause = cause.text, .remedy = remedy });
+        findings_say(admin, FINDING_OF_BRIDGE(kind, .remedy = remedy), "%s: %s", what, error);
     }
 }
 
@@ -416,18 +439,11 @@ findings_report_clock(
         bool differs[2][2]; /* [of a partner, not a member][ahead] */
     };
     struct findings *findings = &admin->alerts.findings;
-    struct reason cause;
     if (offset_ns <= CLOCK_OFFSET_MAX_NS && offset_ns >= -CLOCK_OFFSET_MAX_NS) {
         return;
     }
     bool is_partner = about.link.size > 0;
     bool is_ahead = offset_ns > 0;
-    reason_set(&cause, "the clock of %s is %.0f s %s", whose,
-        (double)offset_ns / (is_ahead ? 1e9 : -1e9), is_ahead ? "ahead" : "behind");
-    /* A member's offset comes from the times of its messages, without a round trip, so their delay looks the same. */
-    if (!is_partner && !is_ahead) {
-        reason_add(&cause, ", or an overload delays its messages that long");
-    }
     NOTE(findings, clock_notes, SPAN_NONE)->differs[is_partner][is_ahead] = true;
     /* If a member and a partner both differ in the same direction, this host's clock is the wrong one. */
     bool is_own = NOTED_LAST(findings, clock_notes, SPAN_NONE)->differs[!is_partner][is_ahead];
@@ -436,8 +452,12 @@ findings_report_clock(
                                                       : PARTY_CLUSTER;
     about.party_link = is_own ? SPAN_NONE : about.party_link;
     about.kind = FINDING_CLOCK_DIFFERS;
-    about.cause = cause.text;
-    findings_report(admin, &about);
+    /* A member's offset comes from the times of its messages, without a round trip, so their delay looks the same. */
+    findings_say(admin, &about, "the clock of %s is %.0f s %s", whose,
+        (double)offset_ns / (is_ahead ? 1e9 : -1e9),
+        is_ahead     ? "ahead"
+        : is_partner ? "behind"
+                     : "behind, or an overload delays its messages that long");
 }
 
 static void
@@ -474,6 +494,7 @@ void
 findings_end_round(struct admin_bridge *admin)
 {
     struct findings *findings = &admin->alerts.findings;
+    finding_groups_visit_unnamed(admin, findings_report);
     for (enum finding_kind kind = 0; kind < FINDING_KIND_COUNT; kind++) {
         for (enum finding_severity severity = 0; severity < FINDING_SEVERITY_COUNT; severity++) {
             append_rest(admin, kind, severity);
@@ -481,7 +502,7 @@ findings_end_round(struct admin_bridge *admin)
     }
     round_notes_end_round(&findings->notes);
     counter_log_end_round(&findings->counters);
-    findings->next.is_incomplete |= json_memory_has_failed();
+    findings_pause_round(findings);
     if (have_problems_changed(findings) && admin_siblings_exist(&admin->siblings)) {
         admin_siblings_announce_news(&admin->siblings);
     }

@@ -6,7 +6,7 @@
  *     checks -> struct finding -> struct finding_item -> verdict, JSON, metric, alert
  *
  * Each round of the alerts builds the list anew. Readers see it once the round has ended. Decisions go by codes; texts are only shown.
- * findings_table.c has one row for each kind. To add a kind, add its enum value and
+ * finding_kinds.def has one row for each kind. To add a kind, add
  * its row, call findings_report() in a round, and list it in docs/reference/findings.md. To page for it, add it to a rule of
  * deploy/prometheus/alerts.yaml.
  */
@@ -17,10 +17,12 @@
 #include "admin/alerts/alert_book.h"
 #include "admin/common/admin_metrics.h"
 #include "admin/common/counter_log.h"
+#include "config/config_alerts.h"
 #include "core/conn_cause.h"
 
 struct admin_bridge;
 struct admin_link;
+struct admin_sibling;
 struct admin_state;
 struct backlog_view;
 struct bridge_link_stats;
@@ -35,95 +37,15 @@ struct link_session_stats;
 /* An event still has effects for this long, for instance through a server's route cache. */
 #define FINDINGS_AFTERMATH_S 45u
 
-/* In the order in which they are shown: causes, their symptoms, and then what harms no traffic. */
 enum finding_kind {
-    FINDING_CLUSTERS_MERGED = 0,
-    FINDING_CLOCK_DIFFERS,
-    FINDING_SEED_NOT_JOINED,
-    FINDING_DIALECT_UNKNOWN,
-    FINDING_SERVER_CLOSES,
-    FINDING_BARE_IMPORTS_HIDDEN,
-    FINDING_SERVER_DRAINED,
-    FINDING_SERVER_DENIES_TOPIC,
-    /* The kinds from here to FINDING_SERVER_NOT_DIALED are about one member. Code tests for that range. */
-    FINDING_MEMBER_DISCONNECTED,
-    FINDING_MEMBER_SILENT,
-    FINDING_SERVER_CANNOT_DIAL,
-    FINDING_OFFERS_NOT_LISTED,
-    FINDING_GOSSIP_SECRET_DIFFERS,
-    FINDING_SERVER_NOT_DIALED,
-    FINDING_CLUSTER_LOST,
-    FINDING_DEFERRED,
-    FINDING_BRIDGE_CRASHING,
-    FINDING_SIBLING_UNREACHABLE,
-    FINDING_TWO_CARRIERS,
-    FINDING_JOINED_DIRECTLY,
-    FINDING_BRIDGE_CLONED,
-    FINDING_FUNCTIONS_DROPPED,
-    FINDING_MESSAGES_DROPPED,
-    FINDING_CONNECTIONS_TURNED_AWAY,
-    FINDING_LINK_STALLS,
-    FINDING_LINK_DOWN,
-    FINDING_CERTIFICATE_NOT_ACCEPTED,
-    FINDING_RECONNECT_FAILING,
-    FINDING_ADDRESS_FAILING,
-    FINDING_LINK_DAMPED,
-    FINDING_LINK_FLAPS,
-    FINDING_TABLE_DIVERGED,
-    FINDING_PARTNER_UNREACHABLE,
-    FINDING_FUNCTION_LOST,
-    FINDING_IMPORT_DISPLACED,
-    FINDING_IMPORT_CONFLICTS,
-    FINDING_STALE_ANSWERS,
-    FINDING_LINK_OVERLOADED,
-    FINDING_FUNCTION_FAILING,
-    FINDING_CALLS_REFUSED,
-    FINDING_FUNCTION_SLOW,
-    FINDING_BREAKERS_OPEN,
-    FINDING_PROBE_FAILING,
-    FINDING_TOPICS_STOPPED,
-    FINDING_PUBLICATIONS_LOST,
-    FINDING_PARTNER_TOPICS_FAILING,
-    FINDING_TOPIC_UNREAD,
-    FINDING_BACKLOG_FILLING,
-    FINDING_BACKLOG_NOT_STORED,
-    FINDING_BACKLOG_UNSHARED,
-    FINDING_KEEP_UNUSED,
-    FINDING_TOPICS_BLOCKED,
-    FINDING_WAYS_DIFFER,
-    FINDING_SERVICES_BLOCKED,
-    FINDING_TOPIC_QUIET,
-    FINDING_FAILURES,
-    FINDING_RULE,
-    FINDING_STATE_NOT_STORED,
-    FINDING_ACCESS_LOG_FAILING,
-    FINDING_WEBHOOK_FAILING,
-    FINDING_RELOAD_REFUSED,
-    FINDING_CERTIFICATE_REFUSED,
-    FINDING_CERTIFICATE_EXPIRING,
-    FINDING_CERTIFICATE_ENDING,
-    FINDING_RENEWAL_OVERDUE,
-    FINDING_STILL_SHARED,
-    FINDING_SIBLINGS_DIFFER,
-    FINDING_POLICY_DIFFERS,
-    FINDING_STATE_ON_NETWORK,
-    FINDING_ADVERTISEMENTS_SKIPPED,
-    FINDING_PATH_LIMITED,
-    FINDING_HANDSHAKES_LIMITED,
-    FINDING_LINK_CLOSED,
-    FINDING_RULE_UNUSED,
-    FINDING_VERSION_LEFT,
-    FINDING_DIALER_WITHOUT_LINK,
-    FINDING_HANDSHAKES_FAILED,
-    FINDING_STRANGERS_REFUSED,
-    FINDING_OTHER_CLUSTER,
-    FINDING_CLOCK_STEPPED,
-    FINDING_LOG_LINES_DROPPED,
+#define KIND(kind_, ...) kind_,
+#include "admin/health/finding_kinds.def"
+#undef KIND
+    FINDING_KIND_COUNT
 };
-#define FINDING_KIND_COUNT (FINDING_LOG_LINES_DROPPED + 1)
 
 /* The kind of a sibling's finding whose id comes from a later version. Its row is that of a plain warning. */
-#define FINDING_UNKNOWN ((enum finding_kind)FINDING_KIND_COUNT)
+#define FINDING_UNKNOWN FINDING_KIND_COUNT
 
 enum finding_impact {
     FINDING_NOTE = 0, /* worth knowing, but nothing is harmed */
@@ -211,17 +133,22 @@ struct finding_row {
     /* A symptom raises no alert while an outage of an earlier kind explains it (finding_causes.c). */
     enum finding_scope explains;
     bool is_symptom;
-    bool
-        explains_breaker; /* of its function, but only in the list: Prometheus alerts for the breaker */
+    bool explains_breaker; /* of its function */
     /* The fault may be that of this kind in another form, so that alert stays while its own is pending. 0: none. */
     enum finding_kind succeeds;
     /* For the verdict. */
     const char *headline; /* in place of a harm; or NULL */
+    const char *effect;   /* what the harmed traffic is; NULL: the usual word of its harm */
     bool is_urgent;       /* lost redundancy must not hide it, although it is only a warning */
     bool impairs_link;
     bool is_about_bridge; /* its subject is the bridge that has the fault, which may be a sibling */
+    bool is_about_member; /* its subject is a member that has failed a check */
+    /* The configured rules with this condition give it an alert. */
+    bool is_selectable;
+    enum config_condition selected_by;
     /* The built-in alert; without a condition there is none. */
-    const char *alert; /* NULL: its name is `id` */
+    enum finding_kind alerts_as; /* 0: it has the name of its own kind */
+    const char *of_several;      /* what the functions that share the alert do */
     const char *condition;
     const char *severity;
     uint32_t fires_after_s;
@@ -230,6 +157,10 @@ struct finding_row {
 };
 
 const struct finding_row *finding_row(enum finding_kind kind);
+/* FINDING_UNKNOWN: no kind has this id. */
+enum finding_kind finding_kind_of(struct span id);
+/* The kind whose id is the name of this kind's built-in alert. */
+enum finding_kind finding_alert_kind(enum finding_kind kind);
 
 /* How long a new process can need to find the fault of a built-in alert. 0: no longer than its links need to come up. */
 uint64_t findings_time_to_find_ns(struct span alert_name);
@@ -257,27 +188,35 @@ struct finding {
     bool is_acknowledged;   /* on a sibling or earlier, whatever its alert says */
     bool is_uncovered;      /* the siblings cannot take over, so a failure is one on them too */
     bool is_of_new_partner; /* findings_is_new_partner(); it raises no alert */
-    bool has_ended;         /* it counts the last minutes, but the harm has stopped */
-    bool is_uncertain;      /* the bridge cannot tell whether the harm has happened */
-    bool needs_repair;      /* it warns even then, and even if an outage has had the alert */
-    uint32_t alert_delay_s; /* added to that of the row, when an outage may yet explain it */
+    const char *explained_by; /* if its check knows that; a silence or an outage goes first */
+    bool is_returning; /* its link has a connection again, so its alert keeps the last message */
+    bool has_ended;    /* it counts the last minutes, but the harm has stopped */
+    bool is_uncertain; /* the bridge cannot tell whether the harm has happened */
+    bool needs_repair; /* it warns even then, and even if an outage has had the alert */
+    uint32_t alert_delay_s;    /* added to that of the row, when an outage may yet explain it */
     struct span alert_subject; /* empty: `subject` */
     const char *alert_message; /* where several findings share an alert; NULL: `cause` */
-    struct span
-        alert_item; /* what it adds to an alert that it shares, which is then sent again; empty: `topic` */
-    int64_t value_billionths;       /* of the alert */
-    const struct alert_fault *rule; /* the alert of a configured rule, in place of the row's */
+    struct span alert_item;    /* its news for an alert that it shares; empty: `topic` */
+    int64_t value_billionths;  /* of the alert */
+    const struct config_alert *rule; /* whose limit it has passed; its alert replaces the row's */
     enum finding_party party;
-    struct span
-        party_link; /* the link, federation or sibling that the party belongs to; empty: `link` */
+    struct span party_link;       /* the party's link, federation or sibling; empty: `link` */
     struct span party_federation; /* of a party beyond our bridge; empty: ours, or unknown */
     struct span origin;           /* of the harmed function or topic; or empty */
     bool has_evidence; /* the party itself has shown the fault, so no nearer outage explains it */
     struct instant since; /* .ns 0: the first round that has found it */
     struct finding_function function;
-    struct span
-        topic; /* the topic or pattern that it is about, as our cluster names it; or empty */
+    struct span topic; /* or pattern, as our cluster names it; empty: it is about none */
 };
+
+/* A finding for findings_say(). Further members may follow, by name. */
+#define FINDING_OF(kind_, subject_, ...)                                                           \
+    (&(struct finding){ .kind = (kind_), .subject = (subject_), __VA_ARGS__ })
+#define FINDING_OF_BRIDGE(kind_, ...)      FINDING_OF(kind_, SPAN_NONE, __VA_ARGS__)
+#define FINDING_OF_LINK(kind_, link_, ...) FINDING_OF(kind_, link_, .link = (link_), __VA_ARGS__)
+
+/* Whether it is an outage whose traffic a sibling or another path carries. */
+bool finding_is_covered(const struct finding *finding);
 
 enum finding_severity {
     FINDING_SEVERITY_NOTE = 0,
@@ -339,6 +278,7 @@ enum finding_timer {
 /* The notes (round_notes.h) that several files share. This one is by subject and kind. */
 struct finding_notes {
     struct instant timers[TIMER_COUNT]; /* .ns 0: it does not run */
+    enum finding_party party;           /* findings_keep_party() */
     bool is_marked;                     /* findings_mark() */
     bool shares_alert;                  /* with its group, in the next round */
     bool has_info_series;
@@ -350,20 +290,16 @@ struct link_notes {
     bool has_expired_certificate;         /* or an expired authority in its chain */
     bool has_expired_cluster_certificate; /* likewise of `cluster.tls`; only with the empty name */
     bool has_expired_list;                /* in its `crl_file` */
-    bool was_down_before_stop;
-    bool was_silent;        /* while `partner-unreachable` last held */
-    bool has_failures_rule; /* that alerts for its refused calls */
+    bool has_failures_rule;               /* that alerts for its refused calls */
     bool has_stopped_topic;
-    bool has_unread_topic;    /* a kept one has lost its subscribers */
-    bool has_partner_fault;   /* it reports losses that no missing subscriber explains */
-    bool has_stopped_exports; /* of topics, by our rules */
-    bool has_other_way;       /* it has failed, and its flows take another link */
-    struct instant
-        unread_until;        /* the partner's report of losses is our missing subscriber's fault */
-    struct span lost_origin; /* of such flows, once it is cut off there too */
-    struct instant down_at;  /* the last round in which it was down or silent */
-    struct span down_cause;  /* of its `link-down`; empty: it has none */
-    bool is_covered;         /* that finding is mild */
+    bool has_unread_topic;       /* a kept one has lost its subscribers */
+    bool has_partner_fault;      /* it reports losses that no missing subscriber explains */
+    bool has_stopped_exports;    /* of topics, by our rules */
+    bool has_other_way;          /* it has failed, and its flows take another link */
+    struct instant unread_until; /* the partner's reported losses are for our missing subscriber */
+    struct span lost_origin;     /* of such flows, once it is cut off there too */
+    struct instant down_at;      /* the last round in which it was down or silent */
+    bool has_far_chain;          /* a connection shows the partner's certificate */
 };
 
 /* By the member's URL. */
@@ -374,9 +310,35 @@ struct member_notes {
     bool is_outlived; /* the cluster has worked on without it, so a later loss is another event */
 };
 
+/* A known sibling, decoded from its entry. It borrows from that until the next step. An absent text is "". */
+struct sibling_view {
+    const struct sibling_view *next;
+    const struct admin_sibling *slot;
+    const char *name, *url, *error;
+    const char *partner; /* whose bridge it is, if it is no sibling */
+    bool lists_findings, has_provider;
+    const struct finding_item *findings;
+    /* Maps; or NULL. The first three are by partner, and one that has answered has the first. */
+    const json_t *partners, *carries, *unshares, *sends, *runs, *acknowledged;
+    json_t *taken, *origins;
+};
+
+struct sibling_views {
+    struct mem mem;
+    struct arena arena;
+    const struct sibling_view *first;
+};
+
+#define EACH_SIBLING(view_, views_)                                                                \
+    for (const struct sibling_view *view_ = (views_)->first; (view_) != NULL;                      \
+         (view_) = (view_)->next)
+#define EACH_FINDING(item_, first_)                                                                \
+    for (const struct finding_item *item_ = (first_); (item_) != NULL; (item_) = (item_)->next)
+
 struct findings {
-    struct finding_results shown; /* of the last round that has ended */
-    struct finding_results next;  /* of the open round */
+    struct sibling_views siblings; /* as of the round's latest slice */
+    struct finding_results shown;  /* of the last round that has ended */
+    struct finding_results next;   /* of the open round */
     struct round_notes notes;
     bool knows_partners; /* false: no partner is new */
     struct {
@@ -389,58 +351,58 @@ struct findings {
     struct now now; /* of the round's latest slice */
 };
 
-void findings_begin_round(struct findings *findings, struct now now);
+void findings_begin_round(struct admin_bridge *admin, struct now now);
 /* Other work may run between these two calls, while the round stays open. */
 void findings_pause_round(struct findings *findings);
-void findings_resume_round(struct findings *findings, struct now now);
+void findings_resume_round(struct admin_bridge *admin, struct now now);
+
+/* Whether this process started less than so long before the round. */
+bool findings_is_young(const struct admin_bridge *admin, uint64_t age_ns);
 
 void findings_report(struct admin_bridge *admin, const struct finding *finding);
-/* Whether the process is so young that the previous one may have had the faults of this round. */
-bool findings_may_be_restored(const struct admin_bridge *admin);
-/* The finding's alert, if that fires. */
-const struct alert *findings_find_firing(
-    const struct admin_bridge *admin, const struct finding *finding);
-/* The firing alert with the finding's own subject, also if the finding shares another. */
-const struct alert *findings_find_own_firing(
+/* Report the finding with this cause. */
+void findings_say(
+    struct admin_bridge *admin, const struct finding *finding, const char *format, ...) PRINTF(3);
+/* Raise the alerts of the rules that select the finding, without listing it. true: some fire, and all of those are acknowledged. */
+bool findings_raise_rules(struct admin_bridge *admin, const struct finding *finding);
+/* Whether a rule applies to this link. */
+bool findings_is_link_selected(const struct config_alert *rule, struct span link);
+
+/* What alerts and operators have made of a finding so far. */
+struct finding_standing {
+    /* Alerts that fire; or NULL. */
+    const struct alert *own;
+    const struct alert *of_group; /* of its function's group, also if it does not share that */
+    const struct alert *firing;   /* of_group if it shares that; else own */
+    bool shares_alert, is_silenced, is_acknowledged;
+};
+
+struct finding_standing findings_standing_of(
     const struct admin_bridge *admin, const struct finding *finding);
 /* Whether the alert that the finding's function would share with others is acknowledged. That must cover no function that comes later. */
-bool findings_is_group_acknowledged(
-    const struct admin_bridge *admin, const struct finding *finding);
-/* Whether its own alert, or the one that it shares, is acknowledged. */
-bool findings_is_acknowledged(const struct admin_bridge *admin, const struct finding *finding);
+bool findings_is_group_acknowledged(const struct admin_bridge *admin, const struct finding *finding,
+    const struct finding_standing *standing);
 bool findings_is_silenced(const struct admin_bridge *admin, const struct finding *finding);
 
-/* finding_quota.c: whether to report this finding about one function. If not, the second function reports it together with others, last in the round. */
-bool findings_may_name(struct admin_bridge *admin, const struct finding *finding);
-void findings_report_unnamed(struct admin_bridge *admin);
+/* finding_groups.c: whether to report this finding about one function. If not, the end of the round counts it. */
+bool findings_may_name(struct admin_bridge *admin, const struct finding *finding,
+    const struct finding_standing *standing);
+void findings_report_within_quota(struct admin_bridge *admin, const struct finding *finding);
+/* Pass on one finding for the functions of each group that are beyond its quota. */
+void finding_groups_visit_unnamed(struct admin_bridge *admin,
+    void (*report)(struct admin_bridge *admin, const struct finding *finding));
 
-/* The texts of an alert that several functions share. */
-struct finding_group {
-    struct reason subject;
-    struct reason cause;
-    bool is_of_others; /* this function has recovered, and others have not */
-};
-
-/* The functions of a group in one round. */
-struct group_notes {
-    uint32_t young, old;  /* that share the alert or may join it, by FINDINGS_TOGETHER_S */
-    uint32_t ended;       /* those of them that have recovered */
-    uint32_t open, quiet; /* that ask to be named, by whether they need attention */
-    bool has_unnamed;
-    struct finding unnamed; /* the first of the gravest beyond the quota */
-};
-
-/* finding_groups.c. A finding that shares its group's alert does so in the next round. */
-void finding_group_share(struct findings *findings, const struct finding *finding);
+/* Whether the finding shares its group's alert in this round. */
 bool finding_group_is_sharing(const struct findings *findings, const struct finding *finding);
-struct group_notes *finding_group_notes(struct findings *findings, const struct finding *finding);
-void finding_group_describe(
-    const struct finding *finding, uint32_t function_count, struct finding_group *group);
-/* false: the finding's alert is its own. */
-bool findings_find_group(
-    const struct findings *findings, const struct finding *finding, struct finding_group *group);
+/* "LINK" or "LINK:export". */
+struct reason finding_group_subject(const struct finding *finding);
+/* The message of the alert that the finding shares. false: this function has recovered, and others have not. */
+bool finding_group_write_message(
+    const struct findings *findings, const struct finding *finding, struct reason *message);
 /* Once a round for each finding that has an alert: decide whether it shares that in the next round. */
 void findings_join_group(struct findings *findings, const struct finding *finding, bool may_join);
+/* "LINK:DIRECTION:NAME", the subject of a finding about a function. */
+struct reason finding_subject_of_function(const struct finding *finding);
 
 /* Report "WHAT: ERROR" about this bridge, unless `error` is NULL or empty. `remedy` may be NULL. */
 void findings_report_error(struct admin_bridge *admin, enum finding_kind kind, const char *what,
@@ -472,8 +434,9 @@ const struct link_outage *findings_last_outage(const struct findings *findings, 
 
 /* Whether the link counts as down. One that keeps breaking does until a connection has lasted for a moment. */
 bool findings_is_link_down(const struct findings *findings, const struct bridge_link_stats *link);
-/* Whether such a link has a connection again. */
-bool findings_is_link_returning(const struct bridge_link_stats *link);
+/* The link with this name. false: there is none. */
+bool findings_find_link(
+    const struct admin_bridge *admin, struct span name, struct bridge_link_stats *link);
 
 /* The code of the session's last end. */
 struct finding_code findings_code_of_end(const struct link_session_stats *stats);
@@ -487,11 +450,17 @@ void findings_destroy(struct findings *findings);
 /* finding_memory.c: since when each round has asked this for the finding. */
 struct instant findings_first_seen(
     struct findings *findings, const struct finding *finding, enum finding_timer timer);
+/* An earlier time on the monotonic clock, which reaches back only to the host's start. */
+struct instant findings_instant_of(struct now now, struct wall then);
 /* The finding is shown and fails as if each round had found it from its `since` on. */
 void findings_backdate(struct findings *findings, const struct finding *finding);
 /* Whether findings_first_seen() is at least `seconds` ago. */
 bool findings_has_lasted(struct findings *findings, const struct finding *finding,
     enum finding_timer timer, uint32_t seconds);
+
+/* The party of a finding that outlasts its cause: that of the last round if `keeps`, else `party`. Each round must ask. */
+enum finding_party findings_keep_party(
+    struct findings *findings, const struct finding *about, enum finding_party party, bool keeps);
 
 /* Mark a subject, for a check that may meet it twice. false: this round has marked it already. */
 bool findings_mark(struct findings *findings, enum finding_kind kind, struct span subject);
@@ -500,27 +469,22 @@ bool findings_mark(struct findings *findings, enum finding_kind kind, struct spa
 bool findings_has_recovered(
     const struct findings *findings, struct span subject, uint64_t successes, uint64_t failures);
 
-/* finding_causes.c: note an outage. For a symptom, returns the id of the outage that explains it; else NULL.
- * `firing` is the finding's alert if that fires; else NULL. */
+/* finding_causes.c: note an outage. Returns the finding's `explained_by`, or NULL. */
 const char *findings_explain(struct findings *findings, const struct finding *finding,
-    const struct alert *firing, bool is_silenced);
-
-/*
- * Note a failing function. For an open breaker of such a function, returns the id of that finding; else NULL. Only the list folds
- * the breaker under it, since Prometheus alerts for the breaker in its place.
- */
-const char *findings_explain_breaker(struct findings *findings, const struct finding *finding);
+    const struct finding_standing *standing);
 
 /* The note of a missed import, by its name. At a hub, an outage of `link` explains its exports. */
 struct lost_source {
     struct span link;
 };
 
+/* By the function's name and link: the finding about its calls, which explains its open breakers. */
+struct failing_function {
+    const char *finding_id;
+};
+
 /* At the start of a round: note the siblings' outages that harm the whole federation, so that they explain symptoms here too. */
 void findings_note_sibling_outages(struct admin_bridge *admin);
-
-/* Whether a configured rule of this round already alerts for the same calls. */
-bool findings_has_rule_alert(const struct findings *findings, const struct finding *finding);
 
 /* The checks of a round, each in the file of its name. */
 void findings_check_cluster(struct admin_bridge *admin);
@@ -553,9 +517,6 @@ void findings_check_path(
     struct admin_bridge *admin, const struct bridge_link_stats *session, const char *label);
 void findings_check_process(struct admin_bridge *admin);
 void findings_check_certificates(struct admin_bridge *admin);
-/* The subject of the alerts about it: "links:certificate:eu:peer". */
-struct reason findings_subject_of_expiry(
-    enum runtime_certificate_use use, const struct tls_expiry *item);
 /* Whether the previous round has found our certificate for this link expired. */
 bool findings_has_expired_certificate(const struct findings *findings, struct span link);
 void findings_check_counters(struct admin_bridge *admin);
@@ -564,11 +525,11 @@ void findings_check_topics(struct admin_bridge *admin, struct now now);
 void findings_check_backlogs(struct admin_bridge *admin, const struct admin_link *link);
 /* Whether a backlog that is nearly full waits for a subscriber, here or on the sibling that sends. */
 bool findings_is_backlog_unread(const struct admin_link *link, const struct backlog_view *stream);
-void findings_check_backlog_files(struct admin_bridge *admin, struct now now);
+void findings_check_backlog_files(struct admin_bridge *admin);
 void findings_check_records(struct admin_bridge *admin, struct now now);
 void ledger_findings_evaluate(struct admin_state *state, struct now now);
-/* Report `failures` with the party of its link's last refusal. Refusals that are usual for their function have no other finding. */
-void ledger_findings_report_sum(struct admin_bridge *admin, struct finding sum);
+/* Give `failures` the party of its link's last refusal. Refusals that are usual for their function have no other finding. */
+void ledger_findings_blame_sum(struct admin_bridge *admin, struct finding *sum);
 
 /* Report a clock that differs by more than 5 s. `about` has the subject and the link, and for a sibling its name as `party_link`; `whose` follows "the clock of". */
 void findings_report_clock(
@@ -582,11 +543,24 @@ json_t *finding_encode(const struct finding_item *item);
 json_t *findings_encode_own(const struct findings *findings);
 /* The texts borrow from `json`. NULL gives a warning of an unknown kind, without texts. */
 struct finding_item finding_decode(const json_t *json);
-/* Decode the finding at *cursor in a sibling's entry, and advance. false: there are no more. */
-bool findings_next_at_sibling(const json_t *entry, size_t *cursor, struct finding_item *item);
-/* An item of the findings in a sibling's entry, for finding_decode(); or NULL. */
-const json_t *findings_find_at_sibling(
-    const json_t *entry, enum finding_kind kind, struct span subject);
+/* `views` is zeroed, or has earlier ones. Without memory the task fails (json_memory.h). */
+void sibling_views_read(struct sibling_views *views, const struct admin_bridge *admin);
+void sibling_views_destroy(struct sibling_views *views);
+/* The running processes with this name, ours included. There are several after a host was copied. */
+uint32_t sibling_views_count_named(
+    const struct sibling_views *views, const struct admin_bridge *admin, struct span name);
+/* NULL: the sibling has no such finding. */
+const struct finding_item *findings_find_at_sibling(
+    const struct sibling_view *sibling, enum finding_kind kind, struct span subject);
+
+/* What a sibling has said of one partner. The maps have the digests of policies as keys. */
+struct sibling_partner {
+    bool is_known, is_unblocked;
+    const json_t *policies, *working; /* of all its links to the partner, and of those that work */
+    const json_t *unshared;           /* admin_partners_list_unshared() */
+};
+
+struct sibling_partner sibling_partner_of(const json_t *partners, struct span federation);
 
 /* findings_merge.c: the findings of this bridge and its siblings as items of /v1/findings, causes first. */
 json_t *findings_encode_all(const struct admin_bridge *admin);
@@ -594,9 +568,8 @@ json_t *findings_encode_all(const struct admin_bridge *admin);
 /* verdict_describe() for those findings. Error messages need `token`, which may be NULL. */
 json_t *findings_describe_verdict(
     const struct admin_bridge *admin, const struct admin_token *token, struct wall now);
-/* The same, but with `is_starting` it calls no link or cluster interrupted. */
-json_t *findings_describe_start(const struct admin_bridge *admin, const struct admin_token *token,
-    bool is_starting, struct wall now);
+/* The verdict of /v1/status. It calls no traffic interrupted before the siblings could say whether they carry it. */
+json_t *findings_describe_status(const struct admin_bridge *admin, const struct admin_call *call);
 
 /* findings_metrics.c */
 void findings_count_series(

@@ -2,13 +2,11 @@
 /* findings_certificates.c - findings about certificates: refused files, expiry, and a partner that refuses ours. */
 #include "admin/health/findings.h"
 #include "admin/views/admin_bridge.h"
+#include "base/minmax.h"
 #include "config/config_bridge.h"
 
 /* From here on, a certificate's end is worth a page. */
 #define EXPIRING_NS (UINT64_C(7) * 86400 * SEC_NS)
-
-/* So many certificates that no connection uses keep their dates, the newest first. */
-#define UNSEEN_EXPIRIES_MAX 256u
 
 bool
 findings_has_expired_certificate(const struct findings *findings, struct span link)
@@ -17,78 +15,37 @@ findings_has_expired_certificate(const struct findings *findings, struct span li
     return NOTED_LAST(findings, link_notes, has_own ? link : SPAN_NONE)->has_expired_certificate;
 }
 
+/* " (the partner's side of link eu)"; or "". Our operator keeps `crl_file` current, although its lists are the partner's. */
+static struct reason
+place_of(const struct tls_expiry *item)
+{
+    const char *side = item->of_peer ? "the partner's side of " : "this side of ";
+    struct reason place = { "" };
+    if (item->link != NULL) {
+        reason_set(
+            &place, " (%slink %s)", item->kind == TLS_ITEM_REVOCATIONS ? "" : side, item->link);
+    }
+    return place;
+}
+
 /*
  * `mpregctl cert renew` renews when a third of the lifetime is left. Issuers of short certificates may wait longer; the rule
- * `certificate` watches those.
+ * `certificate` watches those. In its last days, `certificate-expiring` stands for the certificate.
  */
 static void
-check_renewal(void *owner, const struct tls_expiry *item)
+check_renewal(struct admin_bridge *admin, const struct tls_expiry *item)
 {
-    struct admin_bridge *admin = owner;
-    struct reason cause;
-    if (item->of_peer || item->kind != TLS_ITEM_CERTIFICATE || item->end.ns <= item->start.ns) {
-        return;
-    }
-    struct link_notes *notes =
-        NOTE(&admin->alerts.findings, link_notes, span_from_text(item->link));
-    notes->has_certificate = true;
-    uint64_t lifetime_ns = (uint64_t)item->end.ns - (uint64_t)item->start.ns;
-    if (lifetime_ns < TLS_WARNING_NS ||
-        admin->alerts.findings.now.wall.ns < item->end.ns - (int64_t)(lifetime_ns / 4)) {
-        return;
-    }
-    reason_set(&cause, "Certificate %s", item->name);
-    if (item->link != NULL) {
-        reason_add(&cause, " (link %s)", item->link);
-    }
-    reason_add(&cause,
-        " is still in use and %s at %s; run mpregctl cert renew, unless a successor waits in its "
-        "file",
-        item->end.ns < admin->alerts.findings.now.wall.ns ? "expired" : "expires",
-        value_write_time(item->end).text);
-    findings_report(
-        admin, &(struct finding){ .kind = FINDING_RENEWAL_OVERDUE, .cause = cause.text });
-}
-
-struct reason
-findings_subject_of_expiry(enum runtime_certificate_use use, const struct tls_expiry *item)
-{
-    struct reason subject;
-    reason_set(
-        &subject, "%s:%s", runtime_certificate_use_name(use), tls_item_kind_name(item->kind));
-    if (item->link != NULL) {
-        reason_add(&subject, ":%s%s", item->link, item->of_peer ? ":peer" : "");
-    }
-    return subject;
-}
-
-/* By the cause of a finding about an end of validity. */
-struct expiry_notes {
-    struct instant since;
-    struct instant seen_at;
-};
-
-static struct instant
-note_expiry(struct findings *findings, struct span cause)
-{
-    const struct instant known = NOTED_LAST(findings, expiry_notes, cause)->since;
-    const struct instant since = known.ns != 0 ? known : findings->now.mono;
-    *NOTE(findings, expiry_notes, cause) = (struct expiry_notes){ since, findings->now.mono };
-    return since;
-}
-
-/* A partner's certificate is seen only while a connection uses it, and a break must not date its finding anew. */
-static void
-keep_unseen_expiries(struct findings *findings)
-{
-    uint32_t count = 0;
-    NOTES_EACH (expiry_notes, last, &findings->notes.last) {
-        const struct span cause = round_notes_key(last)->name;
-        if (NOTED(findings, expiry_notes, cause)->since.ns == 0 &&
-            instant_between(last->seen_at, findings->now.mono) < EXPIRING_NS &&
-            count++ < UNSEEN_EXPIRIES_MAX) {
-            *NOTE(findings, expiry_notes, cause) = *last;
-        }
+    const struct wall now = admin->alerts.findings.now.wall;
+    uint64_t lifetime_ns = wall_between(item->start, item->end);
+    bool is_expiring = tls_ends_soon(item->start, item->end, now, EXPIRING_NS);
+    if (lifetime_ns >= TLS_WARNING_NS && wall_between(now, item->end) <= lifetime_ns / 4) {
+        findings_say(admin,
+            FINDING_OF_BRIDGE(FINDING_RENEWAL_OVERDUE,
+                .explained_by = is_expiring ? finding_row(FINDING_CERTIFICATE_EXPIRING)->id : NULL),
+            "Certificate %s%s is still in use and %s at %s; run mpregctl cert renew, unless a "
+            "successor waits in its file",
+            item->name, place_of(item).text, item->end.ns < now.ns ? "expired" : "expires",
+            value_write_time(item->end).text);
     }
 }
 
@@ -97,39 +54,25 @@ struct expiry_check {
     enum runtime_certificate_use use;
 };
 
+/* A rule may warn earlier than the list does. */
 static void
-check_expiry(void *owner, const struct tls_expiry *item)
+report_end(
+    struct admin_bridge *admin, enum runtime_certificate_use use, const struct tls_expiry *item)
 {
-    const struct expiry_check *check = owner;
-    struct admin_bridge *admin = check->admin;
-    struct wall now = admin->alerts.findings.now.wall;
-    struct reason cause;
-    if (item->end.ns == INT64_MAX || !tls_ends_soon(item->start, item->end, now, TLS_WARNING_NS)) {
-        return;
-    }
-    /* Our operator keeps `crl_file` current, although its lists are the partner's. */
+    const struct wall now = admin->alerts.findings.now.wall;
     bool is_list = item->kind == TLS_ITEM_REVOCATIONS;
-    struct link_notes *notes =
-        NOTE(&admin->alerts.findings, link_notes, span_from_text(item->link));
-    if (item->end.ns < now.ns) {
-        bool is_of_own_chain = !is_list && !item->of_peer && !item->of_authority_file;
-        notes->has_expired_list |= is_list;
-        notes->has_expired_certificate |=
-            is_of_own_chain && check->use == RUNTIME_CERTIFICATE_LINKS;
-        notes->has_expired_cluster_certificate |=
-            is_of_own_chain && check->use == RUNTIME_CERTIFICATE_CLUSTER;
-    }
-    reason_set(&cause, "The %s %s", is_list ? "revocation list of" : tls_item_kind_name(item->kind),
-        item->name);
+    struct reason cause;
+    struct reason of_alert; /* "links:certificate:eu:peer" */
+    reason_set(&cause, "The %s %s %s at %s%s",
+        is_list ? "revocation list of" : tls_item_kind_name(item->kind), item->name,
+        item->end.ns < now.ns ? "expired" : "expires", value_write_time(item->end).text,
+        place_of(item).text);
+    reason_set(
+        &of_alert, "%s:%s", runtime_certificate_use_name(use), tls_item_kind_name(item->kind));
     if (item->link != NULL) {
-        reason_add(&cause, " (link %s)", item->link);
+        reason_add(&of_alert, ":%s%s", item->link, item->of_peer ? ":peer" : "");
     }
-    reason_add(&cause, " %s at %s", item->end.ns < now.ns ? "expired" : "expires",
-        value_write_time(item->end).text);
-    const struct reason of_alert = findings_subject_of_expiry(check->use, item);
     struct finding finding = {
-        .is_acknowledged = alert_book_is_acknowledged(&admin->alerts.book,
-            config_condition_name(CONDITION_CERTIFICATE), span_from_text(of_alert.text)),
         .kind = tls_ends_soon(item->start, item->end, now, EXPIRING_NS)
                     ? FINDING_CERTIFICATE_EXPIRING
                     : FINDING_CERTIFICATE_ENDING,
@@ -141,11 +84,46 @@ check_expiry(void *owner, const struct tls_expiry *item)
                                                      : NULL,
         .link = span_from_text(item->link),
         .party = item->of_peer && !is_list ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE,
+        .alert_subject = span_from_text(of_alert.text),
+        .alert_item = span_from_text(item->name),
+        .value_billionths = item->end.ns - now.ns,
     };
+    /* A partner's certificate is seen only while a connection uses it, so its own dates tell when its last days began. */
     if (item->of_peer && finding.kind == FINDING_CERTIFICATE_EXPIRING) {
-        finding.since = note_expiry(&admin->alerts.findings, span_from_text(cause.text));
+        uint64_t last_ns = min_u64(EXPIRING_NS, wall_between(item->start, item->end) / 10);
+        finding.since = findings_instant_of(
+            admin->alerts.findings.now, (struct wall){ item->end.ns - (int64_t)last_ns });
     }
-    findings_report(admin, &finding);
+    if (tls_ends_soon(item->start, item->end, now, TLS_WARNING_NS)) {
+        findings_report(admin, &finding);
+    } else {
+        (void)findings_raise_rules(admin, &finding);
+    }
+}
+
+static void
+check_expiry(void *owner, const struct tls_expiry *item)
+{
+    const struct expiry_check *check = owner;
+    struct findings *findings = &check->admin->alerts.findings;
+    struct link_notes *notes = NOTE(findings, link_notes, span_from_text(item->link));
+    bool is_of_links = check->use == RUNTIME_CERTIFICATE_LINKS;
+    bool is_list = item->kind == TLS_ITEM_REVOCATIONS;
+    notes->has_far_chain |= item->of_peer && !item->of_authority_file;
+    if (item->end.ns < findings->now.wall.ns) {
+        bool is_of_own_chain = !is_list && !item->of_peer && !item->of_authority_file;
+        notes->has_expired_list |= is_list;
+        notes->has_expired_certificate |= is_of_own_chain && is_of_links;
+        notes->has_expired_cluster_certificate |=
+            is_of_own_chain && check->use == RUNTIME_CERTIFICATE_CLUSTER;
+    }
+    if (tls_ends_soon(item->start, item->end, findings->now.wall, UINT64_MAX)) {
+        report_end(check->admin, check->use, item);
+    }
+    if (is_of_links && !item->of_peer && item->kind == TLS_ITEM_CERTIFICATE) {
+        notes->has_certificate = true;
+        check_renewal(check->admin, item);
+    }
 }
 
 /* Whether this bridge of the partner has no resume window, so that its session stays on its connection. */
@@ -168,18 +146,14 @@ cannot_resume(const struct admin_bridge *admin, const char *link, const char *br
 static void
 report_outdated(void *owner, const char *link, const char *bridge)
 {
-    if (cannot_resume(owner, link, bridge)) {
-        return;
+    if (!cannot_resume(owner, link, bridge)) {
+        findings_say(owner,
+            FINDING_OF_LINK(FINDING_CERTIFICATE_NOT_ACCEPTED, span_from_text(link),
+                .code = { CAUSE_UNTRUSTED, SIDE_OURS }),
+            "link %s: bridge %s has not accepted our new certificate, or we refuse its own, or new "
+            "connections do not get through",
+            link, bridge);
     }
-    struct reason cause;
-    reason_set(&cause,
-        "link %s: bridge %s has not accepted our new certificate, or we refuse its own, or new "
-        "connections do not get through",
-        link, bridge);
-    findings_report(
-        owner, &(struct finding){ FINDING_CERTIFICATE_NOT_ACCEPTED, span_from_text(link),
-                   .cause = cause.text, .code = { CAUSE_UNTRUSTED, SIDE_OURS },
-                   .link = span_from_text(link) });
 }
 
 /* Report each link whose own certificate is refused, and that has an earlier one or is up with `tls.cert_file`. Otherwise `link-down` names the file. */
@@ -193,13 +167,10 @@ check_own_certificates(struct admin_bridge *admin, const struct tls_context *tls
         }
         const struct span link = span_from_text(config->name);
         const char *error = tls_context_link_own_fault(tls, link);
-        struct reason cause;
         if (error != NULL && (tls_context_link_has_certificate(tls, link) ||
                                  bridge_link_stats(admin->bridge, i).state == LINK_UP)) {
-            reason_set(&cause, "New certificate files of link %.*s are refused: %s",
-                SPAN_ARGS(link), error);
-            findings_report(admin, &(struct finding){ FINDING_CERTIFICATE_REFUSED, link,
-                                       .cause = cause.text, .link = link });
+            findings_say(admin, FINDING_OF_LINK(FINDING_CERTIFICATE_REFUSED, link),
+                "New certificate files of link %.*s are refused: %s", SPAN_ARGS(link), error);
         }
     }
 }
@@ -218,12 +189,8 @@ findings_check_certificates(struct admin_bridge *admin)
                 source->owner, use, check_expiry, &(struct expiry_check){ admin, use });
         }
     }
-    keep_unseen_expiries(&admin->alerts.findings);
     if (runtime != NULL && runtime_link_certificates(runtime) != NULL) {
         check_own_certificates(admin, runtime_link_certificates(runtime));
-    }
-    if (source->list_expiries != NULL) {
-        source->list_expiries(source->owner, RUNTIME_CERTIFICATE_LINKS, check_renewal, admin);
     }
     /* Without a resume window, a session never moves to a new connection. */
     if (runtime != NULL && admin->config != NULL && admin->config->resume_window_ns > 0) {

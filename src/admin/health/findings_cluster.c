@@ -17,19 +17,12 @@
 uint64_t
 findings_time_to_find_ns(struct span alert_name)
 {
-    for (enum finding_kind kind = FINDING_MEMBER_DISCONNECTED; kind <= FINDING_SERVER_NOT_DIALED;
-         kind++) {
-        if (span_is(alert_name, finding_row(kind)->id)) {
-            return MEMBER_CHECKED_NS;
-        }
-    }
-    return 0;
+    return finding_row(finding_kind_of(alert_name))->is_about_member ? MEMBER_CHECKED_NS : 0;
 }
 
-/* false: the member has no finding. */
-static bool
-describe_check(const struct member_node *node, struct span own_url, enum finding_kind *kind,
-    struct reason *cause)
+/* FINDING_UNKNOWN: the member has no finding. */
+static enum finding_kind
+describe_check(const struct member_node *node, struct span own_url, struct reason *cause)
 {
     reason_set(cause, "%s %.*s ",
         node->is_server      ? "Server"
@@ -41,64 +34,47 @@ describe_check(const struct member_node *node, struct span own_url, enum finding
         break;
     case MEMBER_CHECK_PASSED:
         /* A firewall that refuses new connections leaves the open ones, on which the checks pass. */
-        *kind = FINDING_SERVER_NOT_DIALED;
         reason_add(cause, "takes no new connection, so it misses publications: %s",
             reason_escape(node->feed_error).text);
-        return node->feed_error.size > 0;
+        return node->feed_error.size > 0 ? FINDING_SERVER_NOT_DIALED : FINDING_UNKNOWN;
     case MEMBER_CHECK_DISCONNECTED:
-        *kind = FINDING_MEMBER_DISCONNECTED;
         reason_add(
             cause, "runs, but has no connection with the bridge at %.*s: ", SPAN_ARGS(own_url));
         findings_add_dial_errors(cause, node);
-        return true;
+        return FINDING_MEMBER_DISCONNECTED;
     case MEMBER_CHECK_SILENT:
-        *kind = FINDING_MEMBER_SILENT;
         reason_add(
             cause, "is connected, but does not answer the bridge at %.*s", SPAN_ARGS(own_url));
-        return true;
+        return FINDING_MEMBER_SILENT;
     case MEMBER_CHECK_OTHER_SECRET:
-        *kind = FINDING_GOSSIP_SECRET_DIFFERS;
         reason_add(cause, "%s", gossip_signature_text(node->signature));
-        return true;
+        return FINDING_GOSSIP_SECRET_DIFFERS;
     case MEMBER_CHECK_CANNOT_DIAL:
-        *kind = FINDING_SERVER_CANNOT_DIAL;
         reason_add(cause, "does not connect to %.*s, so it cannot call that bridge's imports",
             SPAN_ARGS(own_url));
-        return true;
+        return FINDING_SERVER_CANNOT_DIAL;
     case MEMBER_CHECK_NOT_LISTED:
-        *kind = FINDING_OFFERS_NOT_LISTED;
         reason_add(cause, "does not list the imports or the subscription of the bridge at %.*s",
             SPAN_ARGS(own_url));
-        return true;
+        return FINDING_OFFERS_NOT_LISTED;
     case MEMBER_CHECK_NOT_DIALED:
-        *kind = FINDING_SERVER_NOT_DIALED;
         reason_add(cause, "cannot be dialed by this bridge, which therefore sends it no "
                           "publications, and one call at a time: ");
         findings_add_dial_errors(cause, node);
-        return true;
+        return FINDING_SERVER_NOT_DIALED;
     }
-    return false;
-}
-
-static bool
-has_open_link(const struct admin_bridge *admin, struct span name)
-{
-    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
-        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
-        if (span_equal(link.name, name)) {
-            return !link.disabled && !link.drained;
-        }
-    }
-    return false;
+    return FINDING_UNKNOWN;
 }
 
 /* Whether a sibling's finding says that it lacks the imports of a link. One that is closed here too is no loss. */
 static bool
 lacks_imports(const struct admin_bridge *admin, const struct finding_item *finding)
 {
+    struct bridge_link_stats link;
     return finding->kind == FINDING_LINK_DOWN ||
            (finding->kind == FINDING_LINK_CLOSED &&
-               has_open_link(admin, span_from_text(finding->link)));
+               findings_find_link(admin, span_from_text(finding->link), &link) && !link.disabled &&
+               !link.drained);
 }
 
 /* Whether a sibling that has taken over also has this bridge's imports: the same partners and policies, and their links up. */
@@ -106,11 +82,9 @@ static bool
 siblings_have_imports(const struct admin_bridge *admin)
 {
     bool has_all = json_array_size(admin->siblings.differences) == 0;
-    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        struct finding_item finding;
-        for (size_t at = 0;
-             has_all && findings_next_at_sibling(admin->siblings.slots[i].entry, &at, &finding);) {
-            has_all = !lacks_imports(admin, &finding);
+    EACH_SIBLING (sibling, &admin->alerts.findings.siblings) {
+        EACH_FINDING (finding, sibling->findings) {
+            has_all = has_all && !lacks_imports(admin, finding);
         }
     }
     return has_all;
@@ -124,10 +98,8 @@ findings_is_covered_outside_cluster(const struct admin_bridge *admin)
         return false;
     }
     /* Bridges that have only each other count as working too. */
-    SIBLINGS_EACH (i, &admin->siblings) {
-        const json_t *entry = admin->siblings.slots[i].entry;
-        if (json_object_get(entry, "partners") != NULL &&
-            !json_is_true(json_object_get(entry, "has_provider"))) {
+    EACH_SIBLING (sibling, &admin->alerts.findings.siblings) {
+        if (sibling->partners != NULL && !sibling->has_provider) {
             return false;
         }
     }
@@ -158,18 +130,16 @@ note_failure(struct findings *findings, struct span url, enum finding_kind kind)
 static bool
 fails_at_sibling(const struct admin_bridge *admin, struct span url)
 {
-    SIBLINGS_EACH (i, &admin->siblings) {
-        const json_t *entry = admin->siblings.slots[i].entry;
+    bool fails = false;
+    EACH_SIBLING (sibling, &admin->alerts.findings.siblings) {
         bool works = findings_find_at_sibling(
-                         entry, FINDING_DEFERRED, admin_get_span(entry, "bridge")) == NULL;
-        for (enum finding_kind kind = FINDING_MEMBER_DISCONNECTED;
-             works && kind <= FINDING_SERVER_NOT_DIALED; kind++) {
-            if (findings_find_at_sibling(entry, kind, url) != NULL) {
-                return true;
-            }
+                         sibling, FINDING_DEFERRED, span_from_text(sibling->name)) == NULL;
+        EACH_FINDING (item, sibling->findings) {
+            fails |=
+                works && finding_row(item->kind)->is_about_member && span_is(url, item->subject);
         }
     }
-    return false;
+    return fails;
 }
 
 /* The kinds of allocation that have failed in the last FINDINGS_AFTERMATH_S. That time covers a member's next dial or check. */
@@ -239,7 +209,7 @@ has_settled_sibling(const struct admin_bridge *admin)
 static bool
 is_cover_unproven(const struct admin_bridge *admin, const struct finding *finding)
 {
-    const struct alert *alert = findings_find_firing(admin, finding);
+    const struct alert *alert = findings_standing_of(admin, finding).firing;
     return alert != NULL && strcmp(alert->severity, "warning") != 0 && !has_settled_sibling(admin);
 }
 
@@ -326,10 +296,9 @@ report_lost_members(
 static struct span
 find_sibling_name(const struct admin_bridge *admin, struct span url)
 {
-    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        const json_t *entry = admin->siblings.slots[i].entry;
-        if (span_equal(admin_get_span(entry, "url"), url)) {
-            return admin_get_span(entry, "bridge");
+    EACH_SIBLING (sibling, &admin->alerts.findings.siblings) {
+        if (span_is(url, sibling->url)) {
+            return span_from_text(sibling->name);
         }
     }
     return SPAN_NONE;
@@ -344,10 +313,9 @@ check_members(struct admin_bridge *admin, bool is_covered)
     bool has_failure = false;
     for (size_t cursor = 0; member_next_node(member, &cursor, admin->alerts.findings.now, &node);) {
         struct reason cause;
-        struct finding finding = {
-            .subject = node.url, .cause = cause.text, .is_mild = is_covered
-        };
-        if (describe_check(&node, member_config_of(member)->url, &finding.kind, &cause)) {
+        struct finding finding = { describe_check(&node, member_config_of(member)->url, &cause),
+            node.url, .cause = cause.text, .is_mild = is_covered };
+        if (finding.kind != FINDING_UNKNOWN) {
             if (node.check == MEMBER_CHECK_DISCONNECTED || node.check == MEMBER_CHECK_NOT_DIALED) {
                 finding.remedy = findings_address_remedy(&node, member_config_of(member));
             }
@@ -365,12 +333,6 @@ check_members(struct admin_bridge *admin, bool is_covered)
     return has_failure;
 }
 
-static bool
-is_sibling_url(const struct admin_bridge *admin, struct span url)
-{
-    return find_sibling_name(admin, url).size > 0;
-}
-
 /* Whether the cluster is meant to have a server or node: a seed that does not answer is no known sibling. */
 static bool
 expects_member(const struct admin_bridge *admin)
@@ -381,12 +343,12 @@ expects_member(const struct admin_bridge *admin)
     struct member_node node;
     bool expects = false;
     for (size_t cursor = 0; member_next_missing_seed(member, &cursor, &seed);) {
-        expects = expects || !is_sibling_url(admin, seed.url);
+        expects = expects || find_sibling_name(admin, seed.url).size == 0;
     }
     for (size_t cursor = 0; member_next_node(member, &cursor, admin->alerts.findings.now, &node);) {
-        expects =
-            expects || (text_list_has(seeds, node.url) && !node.dialed_up && !node.inbound_up &&
-                           !member_is_bridge(member, node.url) && !is_sibling_url(admin, node.url));
+        expects = expects || (text_list_has(seeds, node.url) && !node.dialed_up &&
+                                 !node.inbound_up && !member_is_bridge(member, node.url) &&
+                                 find_sibling_name(admin, node.url).size == 0);
     }
     return expects;
 }
@@ -400,7 +362,7 @@ has_only_siblings(const struct admin_bridge *admin)
     bool has_only = config->seeds.count > 0 && !cluster_verdict_rounds(member)->had_member;
     for (uint32_t i = 0; has_only && i < config->seeds.count; i++) {
         has_only = span_equal(config->seeds.items[i], config->url) ||
-                   is_sibling_url(admin, config->seeds.items[i]);
+                   find_sibling_name(admin, config->seeds.items[i]).size > 0;
     }
     return has_only;
 }
@@ -410,18 +372,16 @@ check_skipped(struct admin_bridge *admin)
 {
     const struct skipped_entry *first = NULL;
     size_t count = 0;
-    struct reason cause;
     LIST_EACH (const struct skipped_entry, entry,
         &member_skipped(bridge_member(admin->bridge))->entries, link) {
         first = count++ == 0 ? entry : first;
     }
     if (first != NULL) {
-        reason_set(&cause,
-            "advertisements that the bridge cannot read: %zu, such as %s of %s (%s: %s)", count,
-            reason_escape(first->is.name).text, reason_escape(first->is.node.node_id).text,
-            first->is.fault.key, message_result_name(first->is.fault.result));
-        findings_report(admin,
-            &(struct finding){ .kind = FINDING_ADVERTISEMENTS_SKIPPED, .cause = cause.text });
+        findings_say(admin, FINDING_OF_BRIDGE(FINDING_ADVERTISEMENTS_SKIPPED),
+            "advertisements that the bridge cannot read: %zu%s, such as %s of %s (%s: %s)", count,
+            count == SKIPPED_MAX ? " or more" : "", reason_escape(first->is.name).text,
+            reason_escape(first->is.node.node_id).text, first->is.fault.key,
+            message_result_name(first->is.fault.result));
     }
 }
 
@@ -431,7 +391,6 @@ check_conflicts(struct admin_bridge *admin)
 {
     const struct rib_offer *first = NULL;
     size_t count = 0;
-    struct reason cause;
     for (const struct rib_offer *offer = NULL;
          (offer = rib_next_conflict(bridge_rib(admin->bridge), offer)) != NULL;) {
         if (!admin_silences_cover(
@@ -440,26 +399,24 @@ check_conflicts(struct admin_bridge *admin)
         }
     }
     if (count > 0) {
-        reason_set(&cause,
+        findings_say(admin, FINDING_OF_BRIDGE(FINDING_IMPORT_CONFLICTS),
             "imports that are not offered, since their name or function_id conflicts with the "
             "cluster's: %zu, such as %s",
             count, reason_escape(rib_offer_identity(first).name).text);
-        findings_report(
-            admin, &(struct finding){ .kind = FINDING_IMPORT_CONFLICTS, .cause = cause.text });
     }
 }
 
-/* The first federation whose topics this bridge imports, and that `entry` lists too unless it is NULL. Empty: there is none. */
+/* The first federation whose topics this bridge imports, and that `sibling` carries too unless it is NULL. Empty: there is none. */
 static struct span
-find_carried(const struct admin_bridge *admin, const json_t *entry)
+find_carried(const struct admin_bridge *admin, const struct sibling_view *sibling)
 {
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         if (!admin_bridge_is_carrying(admin, i)) {
             continue;
         }
         const struct span name = bridge_link_stats(admin->bridge, i).federation;
-        if (entry == NULL || json_object_getn(json_object_get(entry, "carries"),
-                                 (const char *)name.data, name.size) != NULL) {
+        if (sibling == NULL ||
+            json_object_getn(sibling->carries, (const char *)name.data, name.size) != NULL) {
             return name;
         }
     }
@@ -467,34 +424,28 @@ find_carried(const struct admin_bridge *admin, const json_t *entry)
 }
 
 static void
-check_carriers(struct admin_bridge *admin, const json_t *entry)
+check_answer(struct admin_bridge *admin, const struct sibling_view *sibling)
 {
-    const char *name = admin_get_text(entry, "bridge");
-    const struct span federation = find_carried(admin, entry);
-    struct reason cause;
+    const struct span federation =
+        json_object_size(sibling->carries) > 0 ? find_carried(admin, sibling) : SPAN_NONE;
     if (federation.size > 0) {
-        reason_set(&cause, "%s carries the topics of %.*s too, so subscribers get two copies", name,
+        findings_say(admin, FINDING_OF(FINDING_TWO_CARRIERS, span_from_text(sibling->name)),
+            "%s carries the topics of %.*s too, so subscribers get two copies", sibling->name,
             SPAN_ARGS(federation));
-        findings_report(admin,
-            &(struct finding){ FINDING_TWO_CARRIERS, span_from_text(name), .cause = cause.text });
+    }
+    /* The sibling must answer, since the former URL of a bridge that has moved has our name too. */
+    if (sibling->partners != NULL && span_is(admin->name, sibling->name)) {
+        findings_say(admin, FINDING_OF_BRIDGE(FINDING_BRIDGE_CLONED),
+            "Two processes run as one bridge: %s, at %s and at %s", sibling->name,
+            admin->siblings.channel.url, sibling->url);
     }
 }
 
 static void
-report_copy(struct admin_bridge *admin, const json_t *entry)
+report_unreachable(struct admin_bridge *admin, const struct sibling_view *sibling)
 {
-    struct reason cause;
-    reason_set(&cause, "Two processes run as one bridge: %.*s, at %s and at %s",
-        SPAN_ARGS(admin->name), admin->siblings.channel.url, admin_get_text(entry, "url"));
-    findings_report(admin, &(struct finding){ .kind = FINDING_BRIDGE_CLONED, .cause = cause.text });
-}
-
-static void
-check_sibling(struct admin_bridge *admin, const struct admin_sibling *sibling)
-{
-    const json_t *entry = sibling->entry;
-    const char *name = admin_get_text(entry, "bridge");
-    const char *error = admin_get_text(entry, "error");
+    const char *name = sibling->name;
+    enum conn_cause refusal = sibling->slot->refusal.cause;
     struct reason cause;
     struct reason remedy = {
         "run mpreg-bridge --check on both bridges, and compare bridge.federation. If it differs, "
@@ -504,36 +455,25 @@ check_sibling(struct admin_bridge *admin, const struct admin_sibling *sibling)
         "docs/tasks/second-bridge.md#keep-them-alike; "
         "with a company's certificates, all siblings need the same issuing authority"
     };
-    if (json_object_size(json_object_get(entry, "carries")) > 0) {
-        check_carriers(admin, entry);
-    }
-    /* The sibling must answer, since the former URL of a bridge that has moved has our name too. */
-    if (json_object_get(entry, "partners") != NULL && span_is(admin->name, name)) {
-        report_copy(admin, entry);
-    }
-    if (error[0] == '\0' || admin_get_span(entry, "partner").size > 0) {
-        return;
-    }
-    if (conn_cause_is_invalid_certificate(sibling->refusal.cause) ||
-        sibling->refusal.cause == CONN_CAUSE_REVOCATION_LIST) {
-        reason_set(&remedy, "%s", link_remedy(sibling->refusal.cause));
-    } else if (!conn_cause_is_distrust(sibling->refusal.cause)) {
+    if (conn_cause_is_invalid_certificate(refusal) || refusal == CONN_CAUSE_REVOCATION_LIST) {
+        reason_set(&remedy, "%s", link_remedy(refusal));
+    } else if (!conn_cause_is_distrust(refusal)) {
         reason_set(&remedy, "%s; if it is gone for good: mpregctl status --forget %s",
             finding_row(FINDING_SIBLING_UNREACHABLE)->remedy, shell_quote(name).text);
     }
-    reason_set(&cause, "%s cannot be asked: %s", name, error);
+    reason_set(&cause, "%s cannot be asked: %s", name, sibling->error);
     const struct span carried = find_carried(admin, NULL);
     if (carried.size > 0) {
         reason_add(&cause,
             "; if it runs, it may carry the topics of %.*s too, and subscribers get two copies",
             SPAN_ARGS(carried));
     }
-    bool is_ours = sibling->refusal.cause == CONN_CAUSE_EXPIRED &&
+    bool is_ours = refusal == CONN_CAUSE_EXPIRED &&
                    findings_has_expired_certificate(&admin->alerts.findings, SPAN(""));
-    findings_report(admin,
-        &(struct finding){ FINDING_SIBLING_UNREACHABLE, span_from_text(name), .cause = cause.text,
-            .code.cause = finding_code_of(sibling->refusal.cause, false).cause,
-            .remedy = remedy.text, .party_link = is_ours ? admin->name : SPAN_NONE });
+    findings_report(
+        admin, &(struct finding){ FINDING_SIBLING_UNREACHABLE, span_from_text(name),
+                   .cause = cause.text, .code.cause = finding_code_of(refusal, false).cause,
+                   .remedy = remedy.text, .party_link = is_ours ? admin->name : SPAN_NONE });
 }
 
 /* Whether this bridge has ever been in its cluster. A remembered member shows that an earlier process was. */
@@ -586,8 +526,7 @@ is_joining(struct admin_bridge *admin)
     findings->cluster.has_tried_to_join |=
         member_has_provider(member) || member_next_missing_seed(member, &cursor, &seed);
     return !findings->cluster.has_tried_to_join &&
-           instant_between(admin->admin.started.mono, findings->now.mono) <
-               FINDINGS_PRESENT_S * SEC_NS;
+           findings_is_young(admin, FINDINGS_PRESENT_S * SEC_NS);
 }
 
 void
@@ -616,11 +555,14 @@ findings_check_cluster(struct admin_bridge *admin)
     check_cluster_lost(
         admin, !is_joining(admin) && lacks_member && !is_explained && !is_of_stop, is_covered);
     if (is_deferred) {
-        findings_report(admin, &(struct finding){ .kind = FINDING_DEFERRED,
-                                   .cause = cluster_verdict_reason(verdict) });
+        findings_report(
+            admin, FINDING_OF_BRIDGE(FINDING_DEFERRED, .cause = cluster_verdict_reason(verdict)));
     }
-    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        check_sibling(admin, &admin->siblings.slots[i]);
+    EACH_SIBLING (sibling, &admin->alerts.findings.siblings) {
+        check_answer(admin, sibling);
+        if (sibling->error[0] != '\0' && sibling->partner[0] == '\0') {
+            report_unreachable(admin, sibling);
+        }
     }
     findings_check_unshared(admin);
 }

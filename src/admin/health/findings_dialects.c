@@ -11,28 +11,22 @@ constexpr uint32_t HIDDEN_NAMES_MAX = 10;
 static void
 check_server(struct admin_bridge *admin, const struct member_node *node)
 {
-    struct reason cause;
     if (node->is_dialect_unknown && (node->dialed_up || node->inbound_up)) {
-        reason_set(&cause,
+        findings_say(admin, FINDING_OF(FINDING_DIALECT_UNKNOWN, node->url),
             "Server %.*s lists other built-in commands than MPREG 0.1 and 0.3. The bridge takes it "
             "for %s, and calls may fail",
             SPAN_ARGS(node->url), dialect_name(node->dialect));
-        findings_report(
-            admin, &(struct finding){ FINDING_DIALECT_UNKNOWN, node->url, .cause = cause.text });
     }
     if (node->keeps_closing) {
-        reason_set(&cause,
+        findings_say(admin, FINDING_OF(FINDING_SERVER_CLOSES, node->url),
             "Server %.*s keeps running, but the bridge's connection to it keeps closing, and open "
             "calls fail with it",
             SPAN_ARGS(node->url));
-        findings_report(
-            admin, &(struct finding){ FINDING_SERVER_CLOSES, node->url, .cause = cause.text });
     }
     if (node->is_drained) {
-        reason_set(&cause, "Server %.*s is drained, so it gets no calls and no publications",
+        findings_say(admin, FINDING_OF(FINDING_SERVER_DRAINED, node->url),
+            "Server %.*s is drained, so it gets no calls and no publications",
             SPAN_ARGS(node->url));
-        findings_report(
-            admin, &(struct finding){ FINDING_SERVER_DRAINED, node->url, .cause = cause.text });
     }
 }
 
@@ -65,9 +59,8 @@ check_denial(struct admin_bridge *admin, uint32_t link)
     } else {
         reason_add(&cause, " by default");
     }
-    findings_report(
-        admin, &(struct finding){ FINDING_SERVER_DENIES_TOPIC, name, .cause = cause.text,
-                   .link = name, .topic = peer_text_span(&denial->topic) });
+    findings_report(admin, FINDING_OF_LINK(FINDING_SERVER_DENIES_TOPIC, name, .cause = cause.text,
+                               .topic = peer_text_span(&denial->topic)));
 }
 
 /* Clients of 0.1 ask for `total`, which a cluster with a server of 0.3 has only as `app.total`. */
@@ -88,8 +81,7 @@ check_bare_imports(struct admin_bridge *admin)
     }
     reason_add(&cause, "%s", count == HIDDEN_NAMES_MAX ? ", and any others without a dot" : "");
     if (count > 0) {
-        findings_report(
-            admin, &(struct finding){ .kind = FINDING_BARE_IMPORTS_HIDDEN, .cause = cause.text });
+        findings_report(admin, FINDING_OF_BRIDGE(FINDING_BARE_IMPORTS_HIDDEN, .cause = cause.text));
     }
 }
 

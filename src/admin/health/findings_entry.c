@@ -3,7 +3,6 @@
 #include "admin/health/findings.h"
 #include "admin/views/admin_bridge.h"
 #include "core/wire/node_url.h"
-#include "host/link/link_remedy.h"
 
 /* The error of a dial begins with "URL: ", which the finding has named already. */
 static struct reason
@@ -85,7 +84,8 @@ findings_address_remedy(const struct member_node *node, const struct member_conf
 
 /* Seeds. */
 
-#define FOREIGN_SEED_REMEDY "correct cluster.cluster_id or cluster.seeds, and restart the bridge"
+#define FOREIGN_SEED_REMEDY                                                                        \
+    "set cluster.cluster_id to the seed's, or correct cluster.seeds; then restart the bridge"
 
 /* Whether either end has refused the other for its cluster_id. */
 static bool
@@ -94,21 +94,15 @@ has_other_cluster_id(const struct member_seed *seed)
     return seed->end == DIAL_END_STRANGER || seed->end == DIAL_END_REFUSED_ID;
 }
 
-static struct reason
-seed_remedy(const struct member_seed *seed, const char *error, bool has_joined)
+/* NULL: that of the row. */
+static const char *
+seed_remedy(const struct member_seed *seed, bool has_joined)
 {
-    struct reason remedy = link_remedy_of_seed(error);
-    if (seed->end == DIAL_END_TURNED_AWAY) {
-        reason_set(&remedy, TOKEN_REMEDY);
-    } else if (has_joined) {
-        reason_set(&remedy, "start that server or node, or replace it in cluster.seeds: "
-                            "docs/tasks/seeds.md#replace-a-seed");
-    } else if (seed->end == DIAL_END_STRANGER) {
-        reason_set(&remedy, FOREIGN_SEED_REMEDY);
-    } else if (error[0] == '\0') {
-        reason_set(&remedy, "%s", finding_row(FINDING_SEED_NOT_JOINED)->remedy);
-    }
-    return remedy;
+    return seed->end == DIAL_END_TURNED_AWAY ? TOKEN_REMEDY
+           : has_joined ? "start that server or node, or replace it in cluster.seeds: "
+                          "docs/tasks/seeds.md#replace-a-seed"
+           : has_other_cluster_id(seed) ? FOREIGN_SEED_REMEDY
+                                        : NULL;
 }
 
 void
@@ -138,15 +132,13 @@ check_seeds(struct admin_bridge *admin)
     const struct member *member = bridge_member(admin->bridge);
     struct member_seed seed;
     for (size_t cursor = 0; member_next_missing_seed(member, &cursor, &seed);) {
-        const struct reason error = without_url(seed.reason, seed.url);
-        const struct reason remedy = seed_remedy(&seed, error.text, member_has_provider(member));
-        struct reason cause;
-        reason_set(&cause, "this bridge has not joined the seed %.*s: %s", SPAN_ARGS(seed.url),
-            seed.end == DIAL_END_STRANGER ? "it has another cluster_id" : error.text);
-        findings_report(
-            admin, &(struct finding){ FINDING_SEED_NOT_JOINED, seed.url, .cause = cause.text,
-                       .remedy = remedy.text,
-                       .party = has_other_cluster_id(&seed) ? PARTY_BRIDGE : PARTY_OF_ROW });
+        findings_say(admin,
+            FINDING_OF(FINDING_SEED_NOT_JOINED, seed.url,
+                .remedy = seed_remedy(&seed, member_has_provider(member)),
+                .party = has_other_cluster_id(&seed) ? PARTY_BRIDGE : PARTY_OF_ROW),
+            "this bridge has not joined the seed %.*s: %s", SPAN_ARGS(seed.url),
+            seed.end == DIAL_END_STRANGER ? "it has another cluster_id"
+                                          : without_url(seed.reason, seed.url).text);
     }
 }
 
@@ -198,9 +190,8 @@ check_foreign_cluster(struct admin_bridge *admin, const struct foreign_cluster *
 static void
 check_merged(struct admin_bridge *admin)
 {
-    SIBLINGS_EACH (i, &admin->siblings) {
-        const json_t *entry = admin->siblings.slots[i].entry;
-        const struct span partner = admin_get_span(entry, "partner");
+    EACH_SIBLING (sibling, &admin->alerts.findings.siblings) {
+        const struct span partner = span_from_text(sibling->partner);
         struct reason cause;
         if (partner.size == 0 ||
             !findings_mark(&admin->alerts.findings, FINDING_CLUSTERS_MERGED, partner)) {
@@ -208,7 +199,7 @@ check_merged(struct admin_bridge *admin)
         }
         reason_set(&cause,
             "A bridge of the partner %.*s (%s) is a member of our cluster, so policy is bypassed",
-            SPAN_ARGS(partner), reason_escape(admin_get_span(entry, "url")).text);
+            SPAN_ARGS(partner), reason_escape(span_from_text(sibling->url)).text);
         struct reason message = cause;
         reason_add(
             &message, ". Remove the wrong seed, and restart one side with another cluster_id");

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* findings_json.c - a finding as an item of /v1/findings, and back. No other file knows the names of its members. */
+/* findings_json.c - a finding as an item of /v1/findings, and the decoder of what a sibling says. No check knows the names of their members. */
 #include "admin/common/admin_json.h"
-#include "admin/health/findings.h"
+#include "admin/views/admin_bridge.h"
+#include "base/minmax.h"
 #include "config/value/value.h"
 #include "host/link/link_remedy.h"
 
@@ -122,9 +123,7 @@ finding_decode(const json_t *json)
             *(const char **)value = admin_get_text(json, row->key);
         }
     }
-    while (item.kind < FINDING_UNKNOWN && strcmp(finding_row(item.kind)->id, item.id) != 0) {
-        item.kind++;
-    }
+    item.kind = finding_kind_of(span_from_text(item.id));
     item.severity = read_name(
         json, "severity", severity_names, COUNT_OF(severity_names), FINDING_SEVERITY_WARNING);
     item.party =
@@ -143,29 +142,102 @@ finding_decode(const json_t *json)
     return item;
 }
 
-bool
-findings_next_at_sibling(const json_t *entry, size_t *cursor, struct finding_item *item)
+/* NULL: no memory. */
+static void *
+take(struct sibling_views *views, size_t size)
+{
+    void *memory = arena_take(&views->arena, size);
+    if (memory == NULL) {
+        json_memory_fail();
+    }
+    return memory;
+}
+
+static const struct finding_item *
+read_findings(struct sibling_views *views, const json_t *list)
 {
     constexpr size_t count_max =
         (size_t)FINDING_KIND_COUNT * FINDING_SEVERITY_COUNT * (FINDINGS_OF_KIND_MAX + 1);
-    const json_t *json = json_array_get(json_object_get(entry, "findings"), (*cursor)++);
-    if (json == NULL || *cursor > count_max) {
-        return false;
+    size_t count = min_u64(json_array_size(list), count_max);
+    struct finding_item *items = count == 0 ? NULL : take(views, count * sizeof(*items));
+    for (size_t i = 0; items != NULL && i < count; i++) {
+        items[i] = finding_decode(json_array_get(list, i));
+        items[i].next = i + 1 < count ? &items[i + 1] : NULL;
     }
-    *item = finding_decode(json);
-    return true;
+    return items;
 }
 
-const json_t *
-findings_find_at_sibling(const json_t *entry, enum finding_kind kind, struct span subject)
+void
+sibling_views_read(struct sibling_views *views, const struct admin_bridge *admin)
 {
-    const json_t *list = json_object_get(entry, "findings");
-    for (size_t at = 0; at < json_array_size(list); at++) {
-        const json_t *json = json_array_get(list, at);
-        if (span_equal(admin_get_span(json, "subject"), subject) &&
-            span_is(admin_get_span(json, "id"), finding_row(kind)->id)) {
-            return json;
+    const struct sibling_view **end = &views->first;
+    sibling_views_destroy(views);
+    mem_init(&views->mem, SIZE_MAX);
+    arena_init(&views->arena, &views->mem);
+    SIBLINGS_EACH (i, &admin->siblings) {
+        const struct admin_sibling *slot = &admin->siblings.slots[i];
+        const json_t *entry = slot->entry;
+        struct sibling_view *view = take(views, sizeof(*view));
+        if (view == NULL) {
+            return;
         }
+        *view = (struct sibling_view){ .slot = slot,
+            .name = admin_get_text(entry, "bridge"),
+            .url = admin_get_text(entry, "url"),
+            .error = admin_get_text(entry, "error"),
+            .partner = admin_get_text(entry, "partner"),
+            .lists_findings = json_object_get(entry, "findings") != NULL,
+            .has_provider = json_is_true(json_object_get(entry, "has_provider")),
+            .findings = read_findings(views, json_object_get(entry, "findings")),
+            .partners = json_object_get(entry, "partners"),
+            .carries = json_object_get(entry, "carries"),
+            .unshares = json_object_get(entry, "unshares"),
+            .sends = json_object_get(entry, "sends"),
+            .runs = json_object_get(entry, "runs"),
+            .acknowledged = json_object_get(slot->flows, "acknowledged"),
+            .taken = json_object_get(slot->flows, "taken"),
+            .origins = json_object_get(slot->flows, "origins") };
+        *end = view;
+        end = &view->next;
     }
-    return NULL;
+}
+
+void
+sibling_views_destroy(struct sibling_views *views)
+{
+    if (views->arena.mem != NULL) {
+        arena_destroy(&views->arena);
+    }
+    *views = (struct sibling_views){};
+}
+
+uint32_t
+sibling_views_count_named(
+    const struct sibling_views *views, const struct admin_bridge *admin, struct span name)
+{
+    uint32_t count = span_equal(name, admin->name);
+    EACH_SIBLING (sibling, views) {
+        count += sibling->lists_findings && span_is(name, sibling->name);
+    }
+    return count;
+}
+
+struct sibling_partner
+sibling_partner_of(const json_t *partners, struct span federation)
+{
+    const json_t *json = json_object_getn(partners, (const char *)federation.data, federation.size);
+    return (struct sibling_partner){ json != NULL, json_is_false(json_object_get(json, "blocked")),
+        json_object_get(json, "policy"), json_object_get(json, "working"),
+        json_object_get(json, "unshared") };
+}
+
+const struct finding_item *
+findings_find_at_sibling(
+    const struct sibling_view *sibling, enum finding_kind kind, struct span subject)
+{
+    const struct finding_item *item = sibling->findings;
+    while (item != NULL && (item->kind != kind || !span_is(subject, item->subject))) {
+        item = item->next;
+    }
+    return item;
 }

@@ -25,47 +25,28 @@
 #define OVERLOADED_NS (60 * SEC_NS)
 
 static void
-report(struct admin_bridge *admin, enum finding_kind kind, const struct bridge_link_stats *link,
-    const char *cause, const char *remedy)
-{
-    const struct span name = session_name_link(link->name);
-    findings_report(
-        admin, &(struct finding){ kind, name, .cause = cause, .remedy = remedy, .link = name });
-}
-
-static void
 report_closed(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
-    struct reason cause;
+    const struct span name = link->name;
     struct reason remedy = { "to reopen it, remove that line and reload" };
+    const struct finding *finding =
+        FINDING_OF_LINK(FINDING_LINK_CLOSED, name, .remedy = remedy.text);
     switch (link->block) {
     case LINK_BLOCK_FILES:
-        reason_set(
-            &cause, "link %.*s is disabled by enabled: false in its file", SPAN_ARGS(link->name));
+        findings_say(
+            admin, finding, "link %.*s is disabled by enabled: false in its file", SPAN_ARGS(name));
         break;
     case LINK_BLOCK_FEDERATION:
-        reason_set(&cause, "partner %.*s is blocked on all bridges", SPAN_ARGS(link->federation));
-        reason_set(
-            &remedy, "to end the block: mpregctl link enable %.*s --all", SPAN_ARGS(link->name));
+        reason_set(&remedy, "to end the block: mpregctl link enable %.*s --all", SPAN_ARGS(name));
+        findings_say(
+            admin, finding, "partner %.*s is blocked on all bridges", SPAN_ARGS(link->federation));
         break;
     case LINK_BLOCK_NONE:
-        reason_set(&cause, "link %.*s is %s on this bridge", SPAN_ARGS(link->name),
+        reason_set(&remedy, "to reopen it: mpregctl link enable %.*s", SPAN_ARGS(name));
+        findings_say(admin, finding, "link %.*s is %s on this bridge", SPAN_ARGS(name),
             link->disabled ? "disabled" : "drained");
-        reason_set(&remedy, "to reopen it: mpregctl link enable %.*s", SPAN_ARGS(link->name));
         break;
     }
-    report(admin, FINDING_LINK_CLOSED, link, cause.text, remedy.text);
-}
-
-/* Whether this bridge's stop has ended the link, and not an earlier fault. Each round must ask. */
-static bool
-is_ended_by_stop(struct admin_bridge *admin, const struct bridge_link_stats *link)
-{
-    struct findings *findings = &admin->alerts.findings;
-    bool is_of_stop = bridge_is_stopping(admin->bridge) &&
-                      !NOTED_LAST(findings, link_notes, link->name)->was_down_before_stop;
-    NOTE(findings, link_notes, link->name)->was_down_before_stop = !is_of_stop;
-    return is_of_stop;
 }
 
 /* Whether the link may be down only because neither this process nor the partner has had time to dial. */
@@ -73,8 +54,7 @@ static bool
 is_starting(const struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     return link->session->last_cause == CONN_CAUSE_NONE &&
-           instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
-               FINDINGS_PRESENT_S * SEC_NS;
+           findings_is_young(admin, FINDINGS_PRESENT_S * SEC_NS);
 }
 
 /* The refused dial that explains a link which is down and does not dial itself, unless its session names a certificate already; or NULL. */
@@ -247,9 +227,15 @@ findings_is_link_down(const struct findings *findings, const struct bridge_link_
 }
 
 bool
-findings_is_link_returning(const struct bridge_link_stats *link)
+findings_find_link(
+    const struct admin_bridge *admin, struct span name, struct bridge_link_stats *link)
 {
-    return link->state == LINK_GREETING || link->state == LINK_SYNCING || link->state == LINK_UP;
+    uint32_t id = SESSION_NONE;
+    if (!bridge_find_session(admin->bridge, name, &id)) {
+        return false;
+    }
+    *link = bridge_link_stats(admin->bridge, session_id_link(id));
+    return true;
 }
 
 /* The remedy of `link-down`. `dial` is the result of find_refused_dial(). */
@@ -307,15 +293,26 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
         reason_add(&cause, "; %s carries its traffic", cover);
     }
     const struct reason remedy = choose_remedy(admin, link, dial);
-    const struct span name = session_name_link(link->name);
+    const struct span name = link->name;
     struct findings *findings = &admin->alerts.findings;
-    struct link_notes *notes = NOTE(findings, link_notes, link->name);
-    notes->is_covered = cover != NULL;
-    notes->down_cause = round_notes_copy(&findings->notes, span_from_text(cause.text));
+    struct link_outage outage = *NOTED_LAST(findings, link_outage, link->name);
+    if (instant_between(outage.until, findings->now.mono) > FINDINGS_PRESENT_S * SEC_NS) {
+        outage = (struct link_outage){ 0 };
+    }
+    /* This bridge's stop has ended the link, unless an earlier fault has. */
+    bool is_of_stop = bridge_is_stopping(admin->bridge) &&
+                      (outage.party == PARTY_OF_ROW || outage.party == PARTY_BRIDGE);
+    struct reason message = cause;
+    message.text[0] = 'L';
     struct finding finding = { FINDING_LINK_DOWN, name, .cause = cause.text, .code = code,
         .remedy = remedy.text, .link = name,
-        .party = is_ended_by_stop(admin, link) ? PARTY_BRIDGE : findings_party_of_end(admin, link),
+        .party = is_of_stop ? PARTY_BRIDGE : findings_party_of_end(admin, link),
         .is_mild = cover != NULL,
+        /* The label lets Prometheus tell lost redundancy from an outage. */
+        .explained_by = cover != NULL ? FINDING_COVERED : NULL,
+        .is_returning =
+            link->state == LINK_GREETING || link->state == LINK_SYNCING || link->state == LINK_UP,
+        .alert_message = message.text,
         .origin = NOTED_LAST(findings, link_notes, link->name)->lost_origin,
         .is_of_new_partner = findings_is_new_partner(findings, link) };
     /* Nothing proves who has dialed, so that counts only where no bridge has named a cause. */
@@ -330,12 +327,8 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     /* Traffic is interrupted only from the time when nothing else carries it. */
     const struct instant down_at = findings_first_seen(findings, &finding, TIMER_FOUND);
     finding.since = cover != NULL ? down_at : findings_first_seen(findings, &finding, TIMER_GRAVE);
-    struct link_outage outage = *NOTED_LAST(findings, link_outage, link->name);
-    if (instant_between(outage.until, findings->now.mono) > FINDINGS_PRESENT_S * SEC_NS) {
-        outage = (struct link_outage){ 0 };
-    }
     /* A link that is returning has forgotten the refused dial. */
-    if (outage.party == PARTY_OF_ROW || !findings_is_link_returning(link)) {
+    if (outage.party == PARTY_OF_ROW || !finding.is_returning) {
         outage.party = finding.party;
         outage.refused_dial = is_by_dial ? span_from_text(dial->reason.text) : SPAN_NONE;
         outage.dial_code = is_by_dial ? code : (struct finding_code){};
@@ -358,35 +351,33 @@ has_unconnected_address(const struct admin_bridge *admin, const struct bridge_li
     return config != NULL && link->bridges_up < config->connect_count;
 }
 
-/* As in findings_party_of_end(), a refused certificate counts against the bridge that refuses. */
-static void
-report_dial(struct admin_bridge *admin, enum finding_kind kind,
-    const struct bridge_link_stats *link, const char *text, enum conn_cause cause, bool is_far)
+/* A finding about a failed dial. As in findings_party_of_end(), a refused certificate counts against the bridge that refuses. */
+static struct finding
+begin_dial_finding(enum finding_kind kind, struct span link, enum conn_cause cause, bool is_far)
 {
-    const struct span name = session_name_link(link->name);
-    findings_report(
-        admin, &(struct finding){ kind, name, .cause = text, .code = finding_code_of(cause, is_far),
-                   .remedy = link_remedy(cause), .link = name,
-                   .party = cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER ? PARTY_PARTNER_BRIDGE
-                            : conn_cause_is_distrust(cause)          ? PARTY_BRIDGE
-                                                                     : PARTY_PATH });
+    return (struct finding){ kind, link, .code = finding_code_of(cause, is_far),
+        .remedy = link_remedy(cause), .link = link,
+        .party = cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER ? PARTY_PARTNER_BRIDGE
+                 : conn_cause_is_distrust(cause)          ? PARTY_BRIDGE
+                                                          : PARTY_PATH };
 }
 
 static void
 check_addresses(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     const struct link_session_stats *search = admin_link_failed_search(admin, link->index);
-    struct reason cause;
-    if (search != NULL && admin_link_redial_error(admin, link) != NULL) {
-        reason_set(&cause, "Link %.*s will stay down after its next break: %s",
+    if (search == NULL) {
+        return;
+    }
+    struct finding finding = begin_dial_finding(
+        FINDING_RECONNECT_FAILING, link->name, search->last_cause, is_ended_far(search));
+    if (admin_link_redial_error(admin, link) != NULL) {
+        findings_say(admin, &finding, "Link %.*s will stay down after its next break: %s",
             SPAN_ARGS(link->name), search->last_reason);
-        report_dial(admin, FINDING_RECONNECT_FAILING, link, cause.text, search->last_cause,
-            is_ended_far(search));
-    } else if (search != NULL && has_unconnected_address(admin, link)) {
-        reason_set(&cause, "link %.*s: another of the partner's addresses fails: %s",
+    } else if (has_unconnected_address(admin, link)) {
+        finding.kind = FINDING_ADDRESS_FAILING;
+        findings_say(admin, &finding, "link %.*s: another of the partner's addresses fails: %s",
             SPAN_ARGS(link->name), search->last_reason);
-        report_dial(admin, FINDING_ADDRESS_FAILING, link, cause.text, search->last_cause,
-            is_ended_far(search));
     }
 }
 
@@ -409,48 +400,35 @@ repeats_move(const struct admin_bridge *admin, const struct bridge_link_stats *s
 static void
 report_move(struct admin_bridge *admin, const struct bridge_link_stats *session)
 {
-    const char *error = session->session->dial_refusal;
+    const struct link_session_stats *stats = session->session;
     const char *refusal = admin_bridge_recent_alert(admin, admin->alerts.findings.now.mono);
-    struct reason cause;
-    reason_set(&cause, "Link %.*s cannot replace its connection",
-        SPAN_ARGS(session_name_link(session->name)));
-    if (error[0] != '\0') {
-        reason_add(&cause, ": %s", error);
-    } else if (refusal[0] != '\0') {
-        reason_add(&cause, "; the last refused handshake, perhaps of another link: %s", refusal);
-    }
-    report_dial(admin, FINDING_RECONNECT_FAILING, session, cause.text,
-        session->session->dial_refusal_cause, session->session->is_dial_refused_far);
+    const struct finding finding = begin_dial_finding(FINDING_RECONNECT_FAILING,
+        session_name_link(session->name), stats->dial_refusal_cause, stats->is_dial_refused_far);
+    bool has_error = stats->dial_refusal[0] != '\0';
+    findings_say(admin, &finding, "Link %.*s cannot replace its connection%s%s",
+        SPAN_ARGS(finding.link),
+        has_error            ? ": "
+        : refusal[0] != '\0' ? "; the last refused handshake, perhaps of another link: "
+                             : "",
+        has_error ? stats->dial_refusal : refusal);
 }
-
-/* By session: whose fault its repeated breaks are. */
-struct break_notes {
-    enum finding_party party;
-};
 
 /*
  * Damping and the count of breaks outlast a clone or a lack of memory. They are its fault until the link breaks without it. A restart,
  * which is the usual repair, is no such break.
  */
-static void
-report_breaks(struct admin_bridge *admin, enum finding_kind kind,
-    const struct bridge_link_stats *session, const char *cause)
+static enum finding_party
+party_of_breaks(struct findings *findings, const struct bridge_link_stats *session)
 {
     const struct link_session_stats *stats = session->session;
-    const struct span name = session_name_link(session->name);
-    struct findings *findings = &admin->alerts.findings;
-    enum finding_party party = PARTY_OF_ROW;
-    if (has_clone_broken(stats)) {
-        party = party_of_clone(stats);
-    } else if (stats->last_cause == CONN_CAUSE_NO_MEMORY) {
-        party = stats->ended_far ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE;
-    } else if (stats->last_cause == CONN_CAUSE_SHUTDOWN ||
-               stats->last_cause == CONN_CAUSE_DISABLED || stats->has_dial_failed) {
-        party = NOTED_LAST(findings, break_notes, session->name)->party;
-    }
-    NOTE(findings, break_notes, session->name)->party = party;
-    findings_report(
-        admin, &(struct finding){ kind, name, .cause = cause, .link = name, .party = party });
+    enum finding_party party = has_clone_broken(stats)                     ? party_of_clone(stats)
+                               : stats->last_cause != CONN_CAUSE_NO_MEMORY ? PARTY_OF_ROW
+                               : stats->ended_far                          ? PARTY_PARTNER_BRIDGE
+                                                                           : PARTY_BRIDGE;
+    bool is_restart = stats->last_cause == CONN_CAUSE_SHUTDOWN ||
+                      stats->last_cause == CONN_CAUSE_DISABLED || stats->has_dial_failed;
+    return findings_keep_party(findings, FINDING_OF(FINDING_LINK_FLAPS, session->name), party,
+        party == PARTY_OF_ROW && is_restart);
 }
 
 static void
@@ -486,34 +464,26 @@ label_of(const struct admin_bridge *admin, const struct bridge_link_stats *sessi
     return label;
 }
 
-static struct counter_growth
-read_counter(const struct admin_bridge *admin, const struct bridge_link_stats *session,
-    const char *name, uint64_t count, uint64_t quiet_ns)
-{
-    const struct findings *findings = &admin->alerts.findings;
-    return counter_log_read(
-        &findings->counters, name, session->name, count, quiet_ns, findings->now.mono);
-}
-
 /* A closed session's counters are read too, so that its old events are not new when it reopens. */
 static void
 check_counters(struct admin_bridge *admin, const struct bridge_link_stats *session, bool is_open)
 {
-    const struct counter_growth flaps =
-        read_counter(admin, session, "flaps", session->session->flaps, FLAPS_QUIET_NS);
-    const struct counter_growth refusals = read_counter(
-        admin, session, "refusals", session->session->traffic.calls_refused, OVERLOADED_NS);
-    struct reason cause;
+    struct findings *findings = &admin->alerts.findings;
+    const struct counter_growth flaps = counter_log_read(&findings->counters, "flaps",
+        session->name, session->session->flaps, FLAPS_QUIET_NS, findings->now.mono);
+    const struct counter_growth refusals = counter_log_read(&findings->counters, "refusals",
+        session->name, session->session->traffic.calls_refused, OVERLOADED_NS, findings->now.mono);
+    const struct span link = session_name_link(session->name);
     if (is_open && flaps.age_ns < FLAPS_QUIET_NS && flaps.burst > FLAPS_MAX) {
-        reason_set(&cause, "link %s has broken %" PRIu64 " times, the last %" PRIu64 " s ago",
+        findings_say(admin,
+            FINDING_OF_LINK(FINDING_LINK_FLAPS, link, .party = party_of_breaks(findings, session)),
+            "link %s has broken %" PRIu64 " times, the last %" PRIu64 " s ago",
             label_of(admin, session).text, flaps.burst, flaps.age_ns / SEC_NS);
-        report_breaks(admin, FINDING_LINK_FLAPS, session, cause.text);
     }
     if (is_open && refusals.age_ns < OVERLOADED_NS) {
-        reason_set(&cause,
+        findings_say(admin, FINDING_OF_LINK(FINDING_LINK_OVERLOADED, link),
             "link %s refuses calls for lack of bandwidth or memory: %" PRIu64 " so far",
             label_of(admin, session).text, refusals.burst);
-        report(admin, FINDING_LINK_OVERLOADED, session, cause.text, NULL);
     }
 }
 
@@ -543,9 +513,10 @@ report_breaker(
         SPAN_ARGS(provider), SPAN_ARGS(link));
     finding.subject = span_from_text(subject.text);
     finding.cause = cause.text;
-    if (findings_may_name(admin, &finding)) {
-        findings_report(admin, &finding);
-    }
+    finding.explained_by =
+        NOTED_LATELY(&admin->alerts.findings, failing_function, failing->function, .detail = link)
+            ->finding_id;
+    findings_report_within_quota(admin, &finding);
 }
 
 static void
@@ -563,49 +534,46 @@ static void
 check_session(struct admin_bridge *admin, const struct bridge_link_stats *session)
 {
     const struct reason label = label_of(admin, session);
-    struct reason cause;
+    const struct span link = session_name_link(session->name);
     int64_t offset_ns = 0;
     if (session->state == LINK_UP &&
         link_health_clock_offset(&session->session->health, &offset_ns)) {
-        reason_set(&cause, "the partner's bridge of link %s", label.text);
-        const struct span link = session_name_link(session->name);
+        struct reason whose;
+        reason_set(&whose, "the partner's bridge of link %s", label.text);
         findings_report_clock(
-            admin, (struct finding){ .subject = link, .link = link }, cause.text, offset_ns);
+            admin, (struct finding){ .subject = link, .link = link }, whose.text, offset_ns);
     }
     findings_check_path(admin, session, label.text);
     check_breakers(admin, session);
     if (session->session->stalls > 0) {
-        reason_set(&cause,
+        findings_say(admin, FINDING_OF_LINK(FINDING_LINK_STALLS, link, .remedy = LINK_STALL_ADVICE),
             "link %s connects but carries nothing (%" PRIu64 " in a row), as with a wrong MTU",
             label.text, session->session->stalls);
-        report(admin, FINDING_LINK_STALLS, session, cause.text, LINK_STALL_ADVICE);
     }
     if (session->damped) {
-        reason_set(&cause, "link %.*s%s is damped for %" PRIu64 " s more: it broke too often",
-            SPAN_ARGS(session->is_damped_for_other ? session_name_link(session->name)
-                                                   : span_from_text(label.text)),
+        findings_say(admin,
+            FINDING_OF_LINK(FINDING_LINK_DAMPED, link,
+                .party = party_of_breaks(&admin->alerts.findings, session)),
+            "link %.*s%s is damped for %" PRIu64 " s more: it broke too often",
+            SPAN_ARGS(session->is_damped_for_other ? link : span_from_text(label.text)),
             session->is_damped_for_other ? " (a bridge that is not connected)" : "",
             session->damped_for_ns / SEC_NS);
-        report_breaks(admin, FINDING_LINK_DAMPED, session, cause.text);
     }
-    if (session->diverged_ns != 0) {
-        reason_set(
-            &cause, "The functions of link %s differ from the partner's exports", label.text);
-        const struct span link = session_name_link(session->name);
-        findings_report(admin,
-            &(struct finding){ FINDING_TABLE_DIVERGED, link, .cause = cause.text, .link = link,
-                .is_acknowledged = alert_book_is_acknowledged(
-                    &admin->alerts.book, config_condition_name(CONDITION_DIVERGENCE), link) });
+    if (session->diverged_ns != 0 && !session->is_vacant) {
+        findings_say(admin,
+            FINDING_OF_LINK(
+                FINDING_TABLE_DIVERGED, link, .value_billionths = (int64_t)session->diverged_ns),
+            "The functions of link %s differ from the partner's exports", label.text);
     }
     if (session->moves && !repeats_move(admin, session)) {
         report_move(admin, session);
     }
     for (uint32_t i = 0; i < session->probe_count && !session->is_vacant; i++) {
         if (session->probes[i].failing) {
-            reason_set(&cause, "link %s: the probe %.*s says: %s", label.text,
+            findings_say(admin, FINDING_OF_LINK(FINDING_PROBE_FAILING, link),
+                "link %s: the probe %.*s says: %s", label.text,
                 SPAN_ARGS(session->probe_configs[i].function),
                 probe_result_name(session->probes[i].last));
-            report(admin, FINDING_PROBE_FAILING, session, cause.text, NULL);
         }
     }
 }
@@ -650,13 +618,12 @@ static void
 check_cache(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     const struct cache_stats stats = bridge_cache_stats(admin->bridge, link->index);
-    struct reason cause;
     if (stats.stale_count > 0) {
         uint64_t unit_ns = stats.stale_oldest_ns < 120 * SEC_NS ? SEC_NS : 60 * SEC_NS;
         uint64_t age_ns = (stats.stale_oldest_ns / unit_ns + 1) * unit_ns;
-        reason_set(&cause, "Stale answers of %.*s are being served, up to %s old",
-            SPAN_ARGS(session_name_link(link->name)), value_write(VALUE_DURATION, age_ns).text);
-        report(admin, FINDING_STALE_ANSWERS, link, cause.text, NULL);
+        findings_say(admin, FINDING_OF_LINK(FINDING_STALE_ANSWERS, link->name),
+            "Stale answers of %.*s are being served, up to %s old", SPAN_ARGS(link->name),
+            value_write(VALUE_DURATION, age_ns).text);
     }
 }
 

@@ -7,11 +7,10 @@
 /* Two rounds of the siblings, and the time between two evaluations. */
 #define MISSED_AFTER_START_NS (12 * SEC_NS)
 
-/* The items live in the arena. Their texts borrow from the last round, and from the siblings' entries. */
+/* The items live in the arena of `siblings`. Their texts borrow from the last round, and from the siblings' entries. */
 struct merge {
     const struct admin_bridge *admin;
-    struct mem mem;
-    struct arena arena;
+    struct sibling_views siblings;
     struct finding_item *by_kind[FINDING_UNKNOWN + 1];
 };
 
@@ -75,7 +74,7 @@ join_original(struct finding_item *original, struct finding_item *finding)
 static void
 add_finding(struct merge *merge, const struct finding_item *item)
 {
-    struct finding_item *finding = arena_take(&merge->arena, sizeof(*finding));
+    struct finding_item *finding = arena_take(&merge->siblings.arena, sizeof(*finding));
     struct finding_item earliest = *item;
     if (finding == NULL) {
         json_memory_fail();
@@ -105,26 +104,12 @@ name_bridge(struct merge *merge, struct finding_item *finding)
     static const char words[] = "this bridge";
     const char *found = strstr(finding->cause, words);
     if (found != NULL) {
-        const struct span text =
-            ARENA_JOIN(&merge->arena, span_from(finding->cause, (size_t)(found - finding->cause)),
-                span_from_text(finding->bridge), span_from_text(found + strlen(words)),
-                span_from("", 1));
+        const struct span text = ARENA_JOIN(&merge->siblings.arena,
+            span_from(finding->cause, (size_t)(found - finding->cause)),
+            span_from_text(finding->bridge), span_from_text(found + strlen(words)),
+            span_from("", 1));
         finding->cause = text.data != NULL ? (const char *)text.data : finding->cause;
     }
-}
-
-/* Whether another bridge has this sibling's name too, as after a host was copied. */
-static bool
-shares_name(const struct admin_bridge *admin, const json_t *entry)
-{
-    const struct span name = admin_get_span(entry, "bridge");
-    bool is_shared = span_equal(name, admin->name);
-    SIBLINGS_EACH (i, &admin->siblings) {
-        const json_t *other = admin->siblings.slots[i].entry;
-        is_shared |= other != entry && json_object_get(other, "findings") != NULL &&
-                     span_equal(name, admin_get_span(other, "bridge"));
-    }
-    return is_shared;
 }
 
 /*
@@ -136,47 +121,37 @@ is_outdated(const struct admin_bridge *admin, const struct finding_item *finding
 {
     if (finding->kind == FINDING_SIBLING_UNREACHABLE) {
         return span_is(admin->name, finding->subject) &&
-               instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
-                   MISSED_AFTER_START_NS;
+               findings_is_young(admin, MISSED_AFTER_START_NS);
     }
     return (finding->kind == FINDING_SIBLINGS_DIFFER || finding->kind == FINDING_STILL_SHARED) &&
            admin_partners_agree(admin, span_from_text(finding->subject));
 }
 
-/* Whether this bridge has drained or disabled the link, and no sibling carries its traffic. */
-static bool
-is_closed_without_cover(const struct admin_bridge *admin, const char *name)
-{
-    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
-        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
-        if (span_is(link.name, name)) {
-            return (link.disabled || link.drained) &&
-                   admin_partners_find_cover(admin, &link) == NULL;
-        }
-    }
-    return false;
-}
-
-/* Whether a sibling's failure is one here too: it harms all traffic, or this bridge cannot take over the sibling's work. */
+/* Whether a sibling's failure is one here too: it harms all traffic, or this bridge has closed the link, and no other carries it. */
 static bool
 fails_here_too(const struct admin_bridge *admin, const struct finding_item *finding)
 {
     const struct finding_row *row = finding_row(finding->kind);
+    struct bridge_link_stats link;
     return finding->is_uncovered || row->impact == FINDING_TRAFFIC_FAILS ||
-           (row->harm == HARM_LINK && is_closed_without_cover(admin, finding->link));
+           (row->harm == HARM_LINK &&
+               findings_find_link(admin, span_from_text(finding->link), &link) &&
+               (link.disabled || link.drained) && admin_partners_find_cover(admin, &link) == NULL);
 }
 
 static void
-add_sibling(struct merge *merge, const json_t *entry)
+add_sibling(struct merge *merge, const struct sibling_view *sibling)
 {
-    const char *alias = shares_name(merge->admin, entry) ? admin_get_text(entry, "url") : "";
-    struct finding_item finding;
-    for (size_t at = 0; findings_next_at_sibling(entry, &at, &finding);) {
+    bool is_name_shared = sibling_views_count_named(
+                              &merge->siblings, merge->admin, span_from_text(sibling->name)) > 1;
+    EACH_FINDING (item, sibling->findings) {
+        struct finding_item finding = *item;
+        finding.next = NULL;
         if (finding.severity == FINDING_SEVERITY_FAILED &&
             !fails_here_too(merge->admin, &finding)) {
             finding.severity = FINDING_SEVERITY_WARNING;
         }
-        finding.bridge = alias[0] != '\0' ? alias : finding.bridge;
+        finding.bridge = is_name_shared && sibling->url[0] != '\0' ? sibling->url : finding.bridge;
         name_bridge(merge, &finding);
         if (!is_outdated(merge->admin, &finding)) {
             add_finding(merge, &finding);
@@ -184,17 +159,16 @@ add_sibling(struct merge *merge, const json_t *entry)
     }
 }
 
-/* Returns the first of the list. The caller destroys merge->arena. */
+/* Returns the first of the list. The caller destroys merge->siblings. */
 static const struct finding_item *
 merge_all(struct merge *merge)
 {
-    mem_init(&merge->mem, SIZE_MAX);
-    arena_init(&merge->arena, &merge->mem);
+    sibling_views_read(&merge->siblings, merge->admin);
     FINDINGS_EACH (item, &merge->admin->alerts.findings) {
         add_finding(merge, item);
     }
-    SIBLINGS_EACH (i, &merge->admin->siblings) {
-        add_sibling(merge, merge->admin->siblings.slots[i].entry);
+    EACH_SIBLING (sibling, &merge->siblings) {
+        add_sibling(merge, sibling);
     }
     struct finding_item *first = NULL;
     struct finding_item **end = &first;
@@ -211,7 +185,7 @@ findings_encode_all(const struct admin_bridge *admin)
 {
     struct merge merge = { .admin = admin };
     json_t *list = json_array();
-    for (const struct finding_item *item = merge_all(&merge); item != NULL; item = item->next) {
+    EACH_FINDING (item, merge_all(&merge)) {
         json_t *json = finding_encode(item);
         json_t *names = json_array();
         for (const struct finding_item *same = item->also_on; same != NULL; same = same->also_on) {
@@ -220,12 +194,12 @@ findings_encode_all(const struct admin_bridge *admin)
         (void)json_object_set_new(json, "also_on", names);
         (void)json_array_append_new(list, json);
     }
-    arena_destroy(&merge.arena);
+    sibling_views_destroy(&merge.siblings);
     return list;
 }
 
-json_t *
-findings_describe_start(const struct admin_bridge *admin, const struct admin_token *token,
+static json_t *
+describe_verdict(const struct admin_bridge *admin, const struct admin_token *token,
     bool is_starting, struct wall now)
 {
     struct merge merge = { .admin = admin };
@@ -241,7 +215,7 @@ findings_describe_start(const struct admin_bridge *admin, const struct admin_tok
     json_t *verdict =
         verdict_describe(merge_all(&merge), messages, is_starting ? admin->name : SPAN_NONE, now);
     json_decref(messages);
-    arena_destroy(&merge.arena);
+    sibling_views_destroy(&merge.siblings);
     return verdict;
 }
 
@@ -249,5 +223,13 @@ json_t *
 findings_describe_verdict(
     const struct admin_bridge *admin, const struct admin_token *token, struct wall now)
 {
-    return findings_describe_start(admin, token, false, now);
+    return describe_verdict(admin, token, false, now);
+}
+
+/* The first round precedes any answer of a link or sibling. */
+json_t *
+findings_describe_status(const struct admin_bridge *admin, const struct admin_call *call)
+{
+    bool is_starting = findings_is_young(admin, ADMIN_ALERTS_ROUND_NS) || admin->blocks.is_waiting;
+    return describe_verdict(admin, call->token, is_starting, call->now.wall);
 }

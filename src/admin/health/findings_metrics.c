@@ -15,11 +15,10 @@ struct series_notes {
 static const char *
 harm_of(const struct finding *finding)
 {
-    if (finding->function.is_down && !finding->has_ended) {
-        return "all_calls";
+    if (finding->function.name.size > 0) {
+        return finding->has_ended ? "stopped" : finding->function.is_down ? "all_calls" : "";
     }
-    return finding->is_mild && finding_row(finding->kind)->explains != SCOPE_NONE ? "redundancy"
-                                                                                  : "";
+    return finding_is_covered(finding) ? "redundancy" : "";
 }
 
 static void

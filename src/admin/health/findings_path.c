@@ -16,14 +16,8 @@
 /* A buffer that limits a connection for more than this share of its sending time is a finding. */
 #define LIMITED_SHARE_MAX 0.2
 
-static void
-report(struct admin_bridge *admin, const struct bridge_link_stats *session, const char *cause,
-    const char *remedy)
-{
-    const struct span link = session_name_link(session->name);
-    findings_report(admin, &(struct finding){ FINDING_PATH_LIMITED, link, .cause = cause,
-                               .remedy = remedy, .link = link });
-}
+#define PATH_FINDING(session_, remedy_)                                                            \
+    FINDING_OF_LINK(FINDING_PATH_LIMITED, session_name_link((session_)->name), .remedy = (remedy_))
 
 static void
 check_mtu(struct admin_bridge *admin, const struct bridge_link_stats *session, const char *label)
@@ -33,16 +27,14 @@ check_mtu(struct admin_bridge *admin, const struct bridge_link_stats *session, c
         return;
     }
     const struct config_link *config = admin_bridge_link_config(admin, session->index);
-    struct reason cause;
     struct reason remedy;
     if (config == NULL || config->mss == 0 || config->mss > stats->mss) {
-        reason_set(&cause,
+        reason_set(&remedy, "correct the MTU of the path, or write mss: %" PRIu32 " in this link",
+            stats->mss);
+        findings_say(admin, PATH_FINDING(session, remedy.text),
             "link %s: the path drops large packets (an MTU black hole); segments of %" PRIu32
             " bytes pass",
             label, stats->mss);
-        reason_set(&remedy, "correct the MTU of the path, or write mss: %" PRIu32 " in this link",
-            stats->mss);
-        report(admin, session, cause.text, remedy.text);
     }
 }
 
@@ -61,14 +53,13 @@ check_losses(struct admin_bridge *admin, const struct bridge_link_stats *session
     }
     const struct config_link *config = admin_bridge_link_config(admin, session->index);
     const char *wanted = config == NULL ? "bbr" : config->congestion_control;
-    struct reason cause;
     struct reason remedy = { "write congestion_control: bbr in this link" };
     if (strcmp(wanted, "system") != 0 && strcmp(wanted, used) != 0) {
         reason_set(&remedy, CONFIG_LINK_CONGESTION_ADVICE, wanted, wanted);
     }
-    reason_set(&cause, "link %s: %.1f%% of its segments are lost, and %s slows down at each loss",
-        label, 100 * loss, used);
-    report(admin, session, cause.text, remedy.text);
+    findings_say(admin, PATH_FINDING(session, remedy.text),
+        "link %s: %.1f%% of its segments are lost, and %s slows down at each loss", label,
+        100 * loss, used);
 }
 
 static void
@@ -90,11 +81,10 @@ check_buffers(
     };
     for (size_t i = 0; socket->busy_us >= BUSY_US_MIN && i < COUNT_OF(limits); i++) {
         double share = (double)limits[i].limited_us / (double)socket->busy_us;
-        struct reason cause;
         if (share > LIMITED_SHARE_MAX) {
-            reason_set(&cause, "link %s: %s limits it for %.0f%% of the time that it sends", label,
-                limits[i].what, 100 * share);
-            report(admin, session, cause.text, limits[i].remedy);
+            findings_say(admin, PATH_FINDING(session, limits[i].remedy),
+                "link %s: %s limits it for %.0f%% of the time that it sends", label, limits[i].what,
+                100 * share);
         }
     }
 }

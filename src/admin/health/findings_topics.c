@@ -30,12 +30,13 @@ struct interest_notes {
     bool was_served;
 };
 
-/* By admin_topics_key() of a kind of loss. */
+/* By admin_topics_key() of a kind of loss. Each round carries it on while the loss is recent. */
 struct loss_notes {
-    bool is_intended;
-    struct instant unread_at; /* when a backlog at this limit last had no subscriber; 0: never */
-    struct instant lost_at;   /* the latest loss; 0: none yet */
-    uint64_t pause_ns;        /* the longest between two losses of the present event */
+    struct instant since;       /* the first of those rounds that has reported it */
+    struct instant intended_at; /* the last one in which the link was closed or silenced; 0: none */
+    struct instant unread_at;   /* when a backlog at this limit last had no subscriber; 0: never */
+    struct instant lost_at;     /* the latest loss; 0: none yet */
+    uint64_t pause_ns;          /* the longest between two losses of the present event */
 };
 
 /* The link's name, and a hash of the patterns that the partner wants. */
@@ -86,16 +87,15 @@ check_obstacle(
 {
     struct findings *findings = &admin->alerts.findings;
     const struct topic_obstacle obstacle = admin_topics_obstacle(link, direction);
-    struct reason cause;
     struct finding finding = { FINDING_TOPICS_BLOCKED, link->stats.name, .link = link->stats.name,
-        .cause = cause.text, .remedy = obstacle.remedy,
+        .remedy = obstacle.remedy,
         .party = obstacle.kind == OBSTACLE_SLOW_SUBSCRIBER        ? PARTY_CLUSTER
                  : obstacle.kind == OBSTACLE_PARTNER_HAS_NO_RULES ? PARTY_PARTNER_BRIDGE
                                                                   : PARTY_OF_ROW };
     const struct reason key = key_of_interest(link);
     const struct span interest = span_from_text(key.text);
     /* A bridge that has started or taken over has seen no topic pass, so it goes by its predecessor. */
-    bool was_stopped = flow_conditions_are_kept(admin, FLOW_EXPORTS_STOPPED, interest);
+    bool was_stopped = flow_conditions_has(admin, FLOW_EXPORTS_STOPPED, interest);
     if (direction == POLICY_EXPORT &&
         is_interest_unchanged(findings, interest, obstacle.kind == OBSTACLE_NONE || was_stopped) &&
         (obstacle.kind == OBSTACLE_NO_COMMON_TOPIC ||
@@ -113,7 +113,7 @@ check_obstacle(
     }
     if (direction == POLICY_EXPORT &&
         NOTED(findings, link_notes, finding.link)->has_stopped_exports) {
-        finding.since = flow_conditions_keep(admin, FLOW_EXPORTS_STOPPED, interest);
+        finding.since = flow_conditions_note(admin, FLOW_EXPORTS_STOPPED, interest);
     } else if (direction == POLICY_EXPORT && !link->is_up) {
         flow_conditions_hold(admin, FLOW_EXPORTS_STOPPED,
             span_from(key.text, session_name_link(link->stats.name).size + 1));
@@ -123,9 +123,8 @@ check_obstacle(
         finding.party_link = link->stats.name;
     }
     if (finding.remedy != NULL) {
-        reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),
-            admin_bridge_direction(direction), obstacle.reason.text);
-        findings_report(admin, &finding);
+        findings_say(admin, &finding, "link %.*s: no topic is %sed: %s",
+            SPAN_ARGS(link->stats.name), admin_bridge_direction(direction), obstacle.reason.text);
     }
     return finding.kind == FINDING_TOPICS_STOPPED && !findings_is_silenced(admin, &finding);
 }
@@ -148,42 +147,36 @@ lacks_subscriber(const struct admin_link *link)
 static void
 check_partner(struct admin_bridge *admin, const struct admin_link *link)
 {
-    struct reason cause;
-    if (link->is_up && admin_topics_is_carrying(link) &&
-        !NOTED(&admin->alerts.findings, link_notes, link->stats.name)->has_stopped_topic &&
-        admin_session_topics(link, POLICY_IMPORT).heard->export_fails) {
-        reason_set(&cause,
-            "link %.*s: the partner's bridge loses publications for us, or exports no topic that "
-            "we want",
-            SPAN_ARGS(link->stats.name));
-        struct finding finding = { FINDING_PARTNER_TOPICS_FAILING, link->stats.name,
-            .cause = cause.text, .link = link->stats.name };
-        struct findings *findings = &admin->alerts.findings;
-        /* The report names no topic. If it was there before a subscriber left, it has another cause. */
-        bool is_earlier = NOTED_LAST(findings, link_notes, link->stats.name)->has_partner_fault;
-        bool is_unread =
-            lacks_subscriber(link) ||
-            (!is_earlier && NOTED_LATELY(findings, link_notes, link->stats.name)->has_unread_topic);
-        const struct instant until =
-            is_unread ? instant_after(link->now.mono, REPORT_OUTLASTS_NS)
-                      : NOTED_LAST(findings, link_notes, link->stats.name)->unread_until;
-        NOTE(findings, link_notes, link->stats.name)->unread_until = until;
-        if (!instant_reached(until, link->now.mono)) {
-            reason_set(&cause,
-                "link %.*s: the partner's bridge %s publications for us, and a rule with keep "
-                "%s no subscriber here",
-                SPAN_ARGS(link->stats.name), is_unread ? "loses" : "has lost",
-                is_unread ? "has" : "had");
-            finding.has_ended = !is_unread;
-            finding.party = PARTY_CLUSTER;
-            finding.remedy = "start the subscriber, or take keep out of the import rule; mpregctl "
-                             "topics names the rule";
-        } else {
-            NOTE(findings, link_notes, link->stats.name)->has_partner_fault =
-                findings_has_lasted(findings, &finding, TIMER_COVERED, FINDINGS_PRESENT_S);
-        }
-        findings_report(admin, &finding);
+    struct findings *findings = &admin->alerts.findings;
+    const struct span name = link->stats.name;
+    if (!link->is_up || !admin_topics_is_carrying(link) ||
+        NOTED(findings, link_notes, name)->has_stopped_topic ||
+        !admin_session_topics(link, POLICY_IMPORT).heard->export_fails) {
+        return;
     }
+    struct finding finding = { FINDING_PARTNER_TOPICS_FAILING, name, .link = name };
+    const struct link_notes *last = NOTED_LAST(findings, link_notes, name);
+    /* The report names no topic. If it was there before a subscriber left, it has another cause. */
+    bool is_unread =
+        lacks_subscriber(link) ||
+        (!last->has_partner_fault && NOTED_LATELY(findings, link_notes, name)->has_unread_topic);
+    struct link_notes *notes = NOTE(findings, link_notes, name);
+    notes->unread_until =
+        is_unread ? instant_after(link->now.mono, REPORT_OUTLASTS_NS) : last->unread_until;
+    const char *fault = "loses publications for us, or exports no topic that we want";
+    if (instant_reached(notes->unread_until, link->now.mono)) {
+        notes->has_partner_fault =
+            findings_has_lasted(findings, &finding, TIMER_COVERED, FINDINGS_PRESENT_S);
+    } else {
+        fault = is_unread
+                    ? "loses publications for us, and a rule with keep has no subscriber here"
+                    : "has lost publications for us, and a rule with keep had no subscriber here";
+        finding.has_ended = !is_unread;
+        finding.party = PARTY_CLUSTER;
+        finding.remedy = "start the subscriber, or take keep out of the import rule; mpregctl "
+                         "topics names the rule";
+    }
+    findings_say(admin, &finding, "link %.*s: the partner's bridge %s", SPAN_ARGS(name), fault);
 }
 
 /* Limits, policies and memory are the bridge's, which is the party of the finding's row. */
@@ -206,14 +199,6 @@ party_of_loss(enum topic_result result, enum policy_direction direction)
     return parties[result][direction];
 }
 
-/* For how long each round has found that a link or a kind of loss is back to normal. */
-static uint64_t
-duration_of(struct findings *findings, const struct admin_link *link, struct span subject)
-{
-    const struct finding about = { .kind = FINDING_PUBLICATIONS_LOST, .subject = subject };
-    return instant_between(findings_first_seen(findings, &about, TIMER_ENDED), link->now.mono);
-}
-
 /*
  * Whether an operator's closing of the link explains the result. A disable does not wait for confirmations, and a drained bridge
  * cannot tell what a sibling has sent that was closed just after it.
@@ -230,23 +215,20 @@ is_of_closed_link(
 
 /*
  * An operator who closes a link means its publications to stop. Those losses, and the losses during a silence, are not reported
- * afterwards either. They include the publications that were waiting at the end. Each round must ask.
+ * afterwards either. They include the publications that were waiting at the end.
  */
 static bool
-is_intended(struct admin_bridge *admin, const struct admin_link *link, struct span key,
-    bool is_closed, uint64_t age_ns)
+is_intended(
+    const struct admin_link *link, struct loss_notes *notes, bool is_closed, uint64_t age_ns)
 {
-    struct findings *findings = &admin->alerts.findings;
     if (is_closed ||
-        admin_silences_cover(admin, (struct silence_subject){ .link = link->stats.name })) {
-        NOTE(findings, loss_notes, key)->is_intended = true;
+        admin_silences_cover(link->admin, (struct silence_subject){ .link = link->stats.name })) {
+        notes->intended_at = link->now.mono;
         return is_closed;
     }
-    bool has_stayed =
-        NOTED_LAST(findings, loss_notes, key)->is_intended &&
-        duration_of(findings, link, key) <= age_ns + PUBLICATION_WAIT_MAX_NS + ONGOING_NS;
-    NOTE(findings, loss_notes, key)->is_intended = has_stayed;
-    return has_stayed;
+    return notes->intended_at.ns != 0 &&
+           instant_between(notes->intended_at, link->now.mono) <=
+               age_ns + PUBLICATION_WAIT_MAX_NS + ONGOING_NS + ADMIN_ALERTS_ROUND_NS;
 }
 
 /* The newest recent gap that raises a finding, or NULL. One with an alert comes first. */
@@ -291,18 +273,10 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
         return;
     }
     const struct stream_gap gap = *found;
-    struct reason cause;
-    reason_set(&cause, "link %.*s: %s, so publications between %s and %s may be missing",
-        SPAN_ARGS(link->stats.name), stream_gap_text(&gap).text, log_sink_time(gap.from).text,
-        log_sink_time(gap.until).text);
-    /* The monotonic clock reaches back only to the host's start. */
-    uint64_t age_ns = wall_between(gap.from, link->now.wall);
-    const struct instant since = { link->now.mono.ns > age_ns ? link->now.mono.ns - age_ns : 1 };
     const struct finding finding = {
         .kind = FINDING_PUBLICATIONS_LOST,
         .subject = link->stats.name,
         .link = link->stats.name,
-        .cause = cause.text,
         .remedy =
             gap.cause == GAP_MEMBER_CLOCK ? "have them published again; correct the clocks, and "
                                             "restart that server if its clock was set back"
@@ -328,41 +302,30 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
         .party = gap.cause >= GAP_MEMBER_DOWN || gap.cause == GAP_SUBSCRIBERS_APART ? PARTY_CLUSTER
                                                                                     : PARTY_OF_ROW,
         .alert_delay_s = alert_delay_of_gap_s(admin, &gap),
-        .alert_message = cause.text,
-        .since = since,
+        .since = findings_instant_of(link->now, gap.from),
         /* The end can lie ahead, since a server keeps its routes. */
         .has_ended = gap.cause != GAP_MEMBER_SILENT && gap.until.ns <= link->now.wall.ns,
         .is_mild = gap.cause != GAP_MEMBER_SILENT,
         .is_uncertain = true,
         .needs_repair = gap.cause != GAP_MEMBER_DOWN,
     };
-    findings_report(admin, &finding);
+    findings_say(admin, &finding, "link %.*s: %s, so publications between %s and %s may be missing",
+        SPAN_ARGS(link->stats.name), stream_gap_text(&gap).text, log_sink_time(gap.from).text,
+        log_sink_time(gap.until).text);
 }
 
 static void
 check_stored_losses(struct admin_bridge *admin, struct now now)
 {
-    json_t *losses = admin_state_losses(admin, now.wall);
-    for (size_t i = 0; i < json_array_size(losses); i++) {
-        const json_t *loss = json_array_get(losses, i);
-        const struct span link = admin_get_span(loss, "link");
-        struct reason cause;
-        reason_set(&cause, "link %.*s: %s: %" JSON_INTEGER_FORMAT, SPAN_ARGS(link),
-            admin_get_text(loss, "cause"), json_integer_value(json_object_get(loss, "count")));
-        const struct finding finding = {
-            .kind = FINDING_PUBLICATIONS_LOST,
-            .subject = link,
-            .link = link,
-            .cause = cause.text,
-            .remedy = "have them published again, unless you can send their file; "
-                      "docs/tasks/keep-publications.md says what outlasts "
-                      "a restart or a change",
-            .alert_message = cause.text,
-            .has_ended = true,
-        };
-        findings_report(admin, &finding);
+    struct stored_loss loss;
+    for (size_t cursor = 0; admin_state_next_loss(admin, now.wall, &cursor, &loss);) {
+        findings_say(admin,
+            FINDING_OF_LINK(FINDING_PUBLICATIONS_LOST, loss.link, .has_ended = true,
+                .remedy =
+                    "have them published again, unless you can send their file; "
+                    "docs/tasks/keep-publications.md says what outlasts a restart or a change"),
+            "link %.*s: %s: %" PRIu64, SPAN_ARGS(loss.link), loss.cause, loss.count);
     }
-    json_decref(losses);
 }
 
 /* Whether the link carried well for as long as an unconfirmed publication waits. Then the partner has not confirmed it. */
@@ -392,18 +355,15 @@ is_of_unread_backlog(const struct admin_link *link, enum topic_result result)
     return false;
 }
 
-/* Whether the latest loss, `age_ns` ago, was one of such a backlog. The subscriber may have returned since. Each round must ask. */
+/* Whether the latest loss, `age_ns` ago, was one of such a backlog. The subscriber may have returned since. */
 static bool
-was_of_unread_backlog(struct findings *findings, const struct admin_link *link,
-    enum topic_result result, struct span key, uint64_t age_ns)
+was_of_unread_backlog(const struct admin_link *link, struct loss_notes *notes,
+    enum topic_result result, uint64_t age_ns)
 {
-    const struct instant unread_at = is_of_unread_backlog(link, result)
-                                         ? link->now.mono
-                                         : NOTED_LAST(findings, loss_notes, key)->unread_at;
-    NOTE(findings, loss_notes, key)->unread_at = unread_at;
+    notes->unread_at = is_of_unread_backlog(link, result) ? link->now.mono : notes->unread_at;
     /* Publications also expire while the backlog waits for further subscribers. */
-    return unread_at.ns != 0 &&
-           instant_between(unread_at, link->now.mono) <= age_ns + SUBSCRIBERS_WAIT_NS + ONGOING_NS;
+    return notes->unread_at.ns != 0 && instant_between(notes->unread_at, link->now.mono) <=
+                                           age_ns + SUBSCRIBERS_WAIT_NS + ONGOING_NS;
 }
 
 /* By link: the last time in which an operator of either end had it disabled or drained. */
@@ -462,25 +422,32 @@ blame_outage(const struct findings *findings, const struct admin_link *link, uin
     }
 }
 
-/* Whether the losses, the latest `age_ns` ago, have stayed away for twice their longest pause. A publisher in bursts has such pauses. Each round must ask. */
+/* Whether the losses, the latest `age_ns` ago, have stayed away for twice their longest pause. A publisher in bursts has such pauses. */
 static bool
-have_losses_stopped(struct findings *findings, struct span key, struct instant now, uint64_t age_ns)
+have_losses_stopped(struct loss_notes *notes, struct instant now, uint64_t age_ns)
 {
-    const struct loss_notes last = *NOTED_LAST(findings, loss_notes, key);
-    struct loss_notes *notes = NOTE(findings, loss_notes, key);
-    notes->lost_at.ns = now.ns - age_ns;
-    uint64_t pause_ns = instant_between(last.lost_at, notes->lost_at);
-    notes->pause_ns =
-        last.lost_at.ns == 0 || pause_ns > RECURS_WITHIN_NS ? 0 : max_u64(last.pause_ns, pause_ns);
+    const struct instant lost_at = { now.ns - age_ns };
+    uint64_t pause_ns = instant_between(notes->lost_at, lost_at);
+    notes->pause_ns = notes->lost_at.ns == 0 || pause_ns > RECURS_WITHIN_NS
+                          ? 0
+                          : max_u64(notes->pause_ns, pause_ns);
+    notes->lost_at = lost_at;
     return age_ns > max_u64(ONGOING_NS, 2 * notes->pause_ns);
 }
 
-/* The findings of a link's losses share their subject, but each kind of loss has its own start. Each round must ask. */
-static struct instant
-start_of_loss(struct findings *findings, struct span key)
+static struct reason
+describe_loss(
+    const struct admin_link *link, enum policy_direction direction, const struct topic_loss *loss)
 {
-    const struct finding about = { .kind = FINDING_PUBLICATIONS_LOST, .subject = key };
-    return findings_first_seen(findings, &about, TIMER_FOUND);
+    struct reason cause;
+    reason_set(&cause,
+        "link %.*s has lost publications on %s (%" PRIu64 " for this reason since the start): %s",
+        SPAN_ARGS(link->stats.name), admin_bridge_direction(direction), loss->count,
+        loss->reason.text);
+    if (direction == POLICY_EXPORT) {
+        admin_topics_add_books_text(&cause, link);
+    }
+    return cause;
 }
 
 /* All losses of a link share one alert, whose message grows in `summary`. true: one of them is recent, and not the partner's own fault. */
@@ -488,32 +455,32 @@ static bool
 check_losses(struct admin_bridge *admin, const struct admin_link *link,
     enum policy_direction direction, struct reason *summary)
 {
-    uint64_t up_ns = link->is_up ? duration_of(&admin->alerts.findings, link, link->stats.name) : 0;
+    struct findings *findings = &admin->alerts.findings;
+    const struct finding *about = FINDING_OF(FINDING_PUBLICATIONS_LOST, link->stats.name);
+    uint64_t up_ns =
+        link->is_up
+            ? instant_between(findings_first_seen(findings, about, TIMER_ENDED), link->now.mono)
+            : 0;
     bool is_recent = false;
     for (struct topic_loss loss = {}; admin_topics_next_loss(link, direction, &loss);) {
         enum topic_result result = loss.result;
-        struct reason cause;
         struct reason message;
         const struct reason key =
             admin_topics_key(link, direction, topic_result_name(result), SPAN(""));
+        struct loss_notes *notes = NOTE(findings, loss_notes, span_from_text(key.text));
+        *notes = *NOTED_LAST(findings, loss_notes, span_from_text(key.text));
         uint64_t age_ns = admin_topics_age(link, key, loss.count);
-        if (is_intended(admin, link, span_from_text(key.text),
-                is_of_closed_link(link, direction, result), age_ns)) {
+        if (is_intended(link, notes, is_of_closed_link(link, direction, result), age_ns)) {
+            *notes = (struct loss_notes){ .intended_at = notes->intended_at };
             continue;
         }
+        notes->since = notes->since.ns != 0 ? notes->since : link->now.mono;
         reason_add(summary, "%s %s on %s", summary->text[0] == '\0' ? ":" : ",",
             topic_result_name(result), admin_bridge_direction(direction));
         reason_set(&message,
             "Link %.*s has lost publications in the last 5m%s; see mpregctl doctor",
             SPAN_ARGS(link->stats.name), summary->text);
-        reason_set(&cause,
-            "link %.*s has lost publications on %s (%" PRIu64
-            " for this reason since the start): %s",
-            SPAN_ARGS(link->stats.name), admin_bridge_direction(direction), loss.count,
-            loss.reason.text);
-        if (direction == POLICY_EXPORT) {
-            admin_topics_add_books_text(&cause, link);
-        }
+        const struct reason cause = describe_loss(link, direction, &loss);
         struct finding finding = {
             .kind = FINDING_PUBLICATIONS_LOST,
             .subject = link->stats.name,
@@ -524,17 +491,15 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .alert_message = message.text,
             .alert_delay_s =
                 result == TOPIC_NODE_DOWN || result == TOPIC_UNCERTAIN ? FINDINGS_TOGETHER_S : 0,
-            .has_ended = have_losses_stopped(
-                &admin->alerts.findings, span_from_text(key.text), link->now.mono, age_ns),
+            .has_ended = have_losses_stopped(notes, link->now.mono, age_ns),
             .is_uncertain = result == TOPIC_UNCERTAIN,
             .needs_repair = result == TOPIC_DISK_FAILED,
-            .since = start_of_loss(&admin->alerts.findings, span_from_text(key.text)),
+            .since = notes->since,
         };
         bool is_of_path = finding.party == PARTY_PATH;
-        blame_outage(&admin->alerts.findings, link, age_ns, &finding);
+        blame_outage(findings, link, age_ns, &finding);
         bool is_unread =
-            direction == POLICY_EXPORT && was_of_unread_backlog(&admin->alerts.findings, link,
-                                              result, span_from_text(key.text), age_ns);
+            direction == POLICY_EXPORT && was_of_unread_backlog(link, notes, result, age_ns);
         if (is_unread) {
             is_of_path = false;
             finding.party = PARTY_PARTNER_CLUSTER;
@@ -566,19 +531,17 @@ check_services(struct admin_bridge *admin, uint32_t index, struct now now)
     const struct service_side exports =
         bridge_link_services(admin->bridge, link.stats.session_id, POLICY_EXPORT);
     uint64_t held = imports.counts[SERVICE_LOCAL_NAME] + imports.counts[SERVICE_OTHER_PARTNER];
-    struct reason cause;
-    struct finding finding = { FINDING_SERVICES_BLOCKED, link.stats.name, .cause = cause.text,
-        .link = link.stats.name };
+    struct finding finding = { FINDING_SERVICES_BLOCKED, link.stats.name, .link = link.stats.name };
     if (held > 0) {
-        reason_set(&cause, "link %.*s: service records held back for a name conflict: %" PRIu64,
+        findings_say(admin, &finding,
+            "link %.*s: service records held back for a name conflict: %" PRIu64,
             SPAN_ARGS(link.stats.name), held);
-        findings_report(admin, &finding);
     }
     if (exports.counts[SERVICE_NO_ROOM] > 0) {
         finding.remedy = "narrow the export rules: a link carries at most 4,096 records and 1 MiB";
-        reason_set(&cause, "link %.*s: service records that the link has no room for: %" PRIu64,
+        findings_say(admin, &finding,
+            "link %.*s: service records that the link has no room for: %" PRIu64,
             SPAN_ARGS(link.stats.name), exports.counts[SERVICE_NO_ROOM]);
-        findings_report(admin, &finding);
     }
 }
 
@@ -617,16 +580,14 @@ check_missing(struct admin_bridge *admin, const struct incomplete_origin *origin
         reason_add(&cause, "%s %s (%.*s has it)", i == 0 ? "" : ",",
             reason_escape(origin->missing[i].topic).text, SPAN_ARGS(origin->missing[i].partner));
     }
-    reason_add(
-        &cause, "%s", origin->missing_count > COUNT_OF(origin->missing) ? ", and others" : "");
-    findings_report(
-        admin, &(struct finding){ FINDING_WAYS_DIFFER, origin->federation, .cause = cause.text });
+    findings_say(admin, FINDING_OF(FINDING_WAYS_DIFFER, origin->federation), "%s%s", cause.text,
+        origin->missing_count > COUNT_OF(origin->missing) ? ", and others" : "");
 }
 
 void
 findings_check_topics(struct admin_bridge *admin, struct now now)
 {
-    findings_check_backlog_files(admin, now);
+    findings_check_backlog_files(admin);
     check_stored_losses(admin, now);
     for (struct incomplete_origin origin = {};
          bridge_next_incomplete_origin(admin->bridge, &origin);) {

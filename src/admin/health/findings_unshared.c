@@ -13,9 +13,8 @@
 
 /* The note of a partner. */
 struct still_shared {
-    struct span remark; /* for the end of the cause of `siblings-differ` */
-    bool
-        is_exported_here; /* this bridge exports what a sibling has unshared, or may once its link is enabled */
+    struct span remark;    /* for the end of the cause of `siblings-differ` */
+    bool is_exported_here; /* what a sibling has unshared; or may be once its link is enabled */
 };
 
 /* `item` is of admin_partners_list_unshared(), and may come from a sibling. */
@@ -23,21 +22,16 @@ static bool
 prove_export(const struct policy_file *file, const json_t *item, struct policy_cluster cluster,
     struct wall now)
 {
-    struct policy_scope scope = { .since = now,
-        .cluster = cluster,
-        .pattern = json_string_value(json_object_get(item, "pattern")),
-        .origin = json_string_value(json_object_get(item, "origin")) };
+    struct policy_scope scope = unshare_scope(item);
+    scope.since = now;
+    scope.cluster = cluster;
     struct pattern pattern;
     struct arena arena;
     struct mem mem;
-    while (scope.subject < POLICY_SUBJECT_COUNT &&
-           !span_is(admin_get_span(item, "section"), policy_subject_name(scope.subject))) {
-        scope.subject++;
-    }
     mem_init(&mem, PROOF_MEMORY_MAX);
     arena_init(&arena, &mem);
     bool exports =
-        scope.subject < POLICY_SUBJECT_COUNT &&
+        span_is(admin_get_span(item, "section"), policy_subject_name(scope.subject)) &&
         pattern_compile(span_from_text(scope.pattern != NULL ? scope.pattern : scope.origin),
             &arena, &pattern) == PATTERN_OK &&
         policy_scope_prove_closed(&scope, file->loaded, &arena).result == PROVE_BROKEN;
@@ -135,13 +129,11 @@ check_pair(struct admin_bridge *admin, const struct pair *pair)
     }
     json_decref(own);
     if (count > 0) {
-        struct reason cause;
-        reason_set(&cause, "%.*s still has rules that export the %s to %s, which %.*s has unshared",
+        findings_say(admin,
+            FINDING_OF(FINDING_STILL_SHARED, span_from_text(pair->partner),
+                .party_link = pair->exporter, .alert_item = span_from_text(names.text)),
+            "%.*s still has rules that export the %s to %s, which %.*s has unshared",
             SPAN_ARGS(pair->exporter), names.text, pair->partner, SPAN_ARGS(pair->other));
-        findings_report(
-            admin, &(struct finding){ FINDING_STILL_SHARED, span_from_text(pair->partner),
-                       .cause = cause.text, .party_link = pair->exporter,
-                       .alert_item = span_from_text(names.text) });
     }
     return count > 0;
 }
@@ -174,32 +166,29 @@ find_known_policy(const struct policy_store *store, uint32_t link, const json_t 
  * Its unshares still count if they have been reported, since its stop does not end our exports.
  */
 static bool
-check_sibling(struct admin_bridge *admin, uint32_t link, const struct admin_sibling *slot)
+check_sibling(struct admin_bridge *admin, uint32_t link, const struct sibling_view *view)
 {
     struct findings *findings = &admin->alerts.findings;
-    const json_t *entry = slot->entry;
     const struct policy_set *set = &policy_store_in_use(admin->policies)->set;
     const char *name = set->bridge->links[link].federation;
-    bool has_answered = json_object_get(entry, "partners") != NULL;
+    bool has_answered = view->partners != NULL;
     bool was_found = NOTED_LAST(findings, still_shared, span_from_text(name))->is_exported_here;
-    const json_t *partner =
-        has_answered || was_found ? json_object_get(slot->last_partners, name) : NULL;
-    const json_t *digests = json_object_get(partner, "policy");
-    if (partner == NULL || has_policy(digests, set->of_link[link])) {
+    const struct sibling_partner partner = sibling_partner_of(
+        has_answered || was_found ? view->slot->last_partners : NULL, span_from_text(name));
+    if (!partner.is_known || has_policy(partner.policies, set->of_link[link])) {
         return false;
     }
-    const struct span sibling = admin_get_span(entry, "bridge");
+    const struct span sibling = span_from_text(view->name);
     json_t *unshared = admin_partners_list_unshared(set->of_link[link]);
-    const struct pair here = { name, admin->name, set->of_link[link], sibling,
-        json_object_get(partner, "unshared"), admin_unshares_of_link(admin, link) };
-    const struct pair there = { name, sibling, find_known_policy(admin->policies, link, digests),
-        admin->name, unshared, json_object_get(json_object_get(entry, "unshares"), name) };
+    const struct pair here = { name, admin->name, set->of_link[link], sibling, partner.unshared,
+        admin_unshares_of_link(admin, link) };
+    const struct pair there = { name, sibling,
+        find_known_policy(admin->policies, link, partner.policies), admin->name, unshared,
+        json_object_get(view->unshares, name) };
     bool is_disabled = bridge_link_stats(admin->bridge, link).disabled;
     bool is_here = !is_disabled && check_pair(admin, &here);
     NOTE(findings, still_shared, span_from_text(name))->is_exported_here |= is_here || is_disabled;
-    bool is_found =
-        is_here || (has_answered && json_is_false(json_object_get(partner, "blocked")) &&
-                       check_pair(admin, &there));
+    bool is_found = is_here || (has_answered && partner.is_unblocked && check_pair(admin, &there));
     json_decref(unshared);
     return is_found;
 }
@@ -235,16 +224,13 @@ flow_note_still_shared(struct flow_round *round, uint32_t link, const struct usa
     }
     const struct policy_set *set = &policy_store_in_use(admin->policies)->set;
     const char *name = set->bridge->links[link].federation;
-    SIBLINGS_EACH (i, &admin->siblings) {
-        const json_t *entry = admin->siblings.slots[i].entry;
-        const json_t *digests =
-            json_object_get(json_object_get(json_object_get(entry, "partners"), name), "working");
+    EACH_SIBLING (sibling, &admin->alerts.findings.siblings) {
+        const json_t *digests = sibling_partner_of(sibling->partners, span_from_text(name)).working;
         if (exports_row(round, find_known_policy(admin->policies, link, digests), row) &&
             !exports_row(round, set->of_link[link], row)) {
             struct reason remark;
             reason_set(&remark, "; %.*s has stopped exporting %.*s, but it is still shared by %s",
-                SPAN_ARGS(admin->name), SPAN_ARGS(row->key.function),
-                admin_get_text(entry, "bridge"));
+                SPAN_ARGS(admin->name), SPAN_ARGS(row->key.function), sibling->name);
             NOTE(&admin->alerts.findings, still_shared, span_from_text(name))->remark =
                 round_notes_copy(&admin->alerts.findings.notes, span_from_text(remark.text));
             return true;
@@ -263,8 +249,8 @@ findings_check_unshared(struct admin_bridge *admin)
     }
     for (uint32_t link = 0;
          admin->policies != NULL && may_share && admin_bridge_seek_link(admin, &link); link++) {
-        SIBLINGS_EACH (i, &admin->siblings) {
-            if (check_sibling(admin, link, &admin->siblings.slots[i])) {
+        EACH_SIBLING (sibling, &admin->alerts.findings.siblings) {
+            if (check_sibling(admin, link, sibling)) {
                 break;
             }
         }
@@ -272,12 +258,10 @@ findings_check_unshared(struct admin_bridge *admin)
     for (size_t i = 0; i < json_array_size(differences); i++) {
         const json_t *difference = json_array_get(differences, i);
         const struct span partner = admin_get_span(difference, "partner");
-        struct reason cause;
-        reason_set(&cause, "%s%.*s", admin_get_text(difference, "message"),
+        findings_say(admin,
+            FINDING_OF(FINDING_SIBLINGS_DIFFER, partner,
+                .alert_item = admin_get_span(difference, "part"), .value_billionths = SEC_NS),
+            "%s%.*s", admin_get_text(difference, "message"),
             SPAN_ARGS(NOTED_LAST(&admin->alerts.findings, still_shared, partner)->remark));
-        findings_report(
-            admin, &(struct finding){ FINDING_SIBLINGS_DIFFER, partner, .cause = cause.text,
-                       .is_acknowledged = alert_book_is_acknowledged(&admin->alerts.book,
-                           config_condition_name(CONDITION_SIBLINGS), partner) });
     }
 }

@@ -32,8 +32,7 @@ struct flow_fault {
     struct reason federation; /* of a party beyond our bridge; empty: unknown */
     struct reason text;
     const char *remedy; /* or NULL */
-    bool
-        is_own_link; /* our link is down or closed, or we block the origin. That has its own finding */
+    bool is_own_link; /* ours is down or closed, or we block the origin; that has its own finding */
 };
 
 /* Ask the bridges on the path of an import. An answer takes a round for each link, so ask in each round. */

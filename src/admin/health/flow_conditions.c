@@ -10,17 +10,10 @@
 #include "base/minmax.h"
 
 struct condition {
-    struct instant since; /* .ns 0: it does not hold */
-    bool is_restored;     /* and no round has noted it since */
-    struct instant
-        held_until; /* this bridge cannot check it, and holds it until then; else .ns 0 */
+    struct instant since;      /* .ns 0: it does not hold */
+    bool is_restored;          /* and no round has noted it since */
+    struct instant held_until; /* of one that this bridge cannot check; else .ns 0 */
 };
-
-bool
-flow_conditions_has(const struct flow_round *round, uint32_t what, struct span name)
-{
-    return NOTED_LATELY(round->table, condition, name, .number = what)->since.ns != 0;
-}
 
 /* Returns the start of the condition, which is `since` for a new one. */
 static struct instant
@@ -33,14 +26,8 @@ note(struct flow_table *table, uint32_t what, struct span name, struct instant s
     return since;
 }
 
-void
-flow_conditions_note(struct flow_round *round, uint32_t what, struct span name)
-{
-    (void)note(round->table, what, name, round->now);
-}
-
 struct instant
-flow_conditions_keep(struct admin_bridge *admin, uint32_t what, struct span name)
+flow_conditions_note(struct admin_bridge *admin, uint32_t what, struct span name)
 {
     return admin->state == NULL
                ? (struct instant){ 0 }
@@ -48,7 +35,7 @@ flow_conditions_keep(struct admin_bridge *admin, uint32_t what, struct span name
 }
 
 bool
-flow_conditions_are_kept(const struct admin_bridge *admin, uint32_t what, struct span name)
+flow_conditions_has(const struct admin_bridge *admin, uint32_t what, struct span name)
 {
     return admin->state != NULL &&
            NOTED_LATELY(&admin->state->flows, condition, name, .number = what)->since.ns != 0;
@@ -71,8 +58,7 @@ void
 flow_conditions_expire(struct flow_round *round)
 {
     struct flow_table *table = round->table;
-    bool is_young = instant_between(round->admin->admin.started.mono, round->now) <
-                    FINDINGS_AFTERMATH_S * SEC_NS;
+    bool is_young = findings_is_young(round->admin, FINDINGS_AFTERMATH_S * SEC_NS);
     bool keeps_all = bridge_is_stopping(round->admin->bridge) || json_memory_has_failed();
     NOTES_EACH (condition, last, &table->notes.last) {
         const struct note_key *key = round_notes_key(last);
@@ -124,7 +110,7 @@ flow_conditions_merge(struct flow_round *round, uint32_t what, const json_t *nam
     for (size_t i = 0; i < min_u64(json_array_size(names), RIB_LINKS_MAX); i++) {
         const struct span name = span_from_text(json_string_value(json_array_get(names, i)));
         if (NOTED(round->table, condition, name, .number = what)->since.ns == 0) {
-            flow_conditions_note(round, what, name);
+            (void)note(round->table, what, name, round->now);
             NOTE(round->table, condition, name, .number = what)->held_until =
                 instant_after(round->now, FINDINGS_AFTERMATH_S * SEC_NS);
         }

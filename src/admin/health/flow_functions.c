@@ -78,16 +78,6 @@ has_just_gone(const struct admin_bridge *admin, const struct used_function *used
                                         admin->alerts.findings.now.wall) < OFFERS_LEAVE_S * SEC_NS;
 }
 
-/* "LINK:DIRECTION:NAME" */
-static struct reason
-subject_of(const struct finding *finding)
-{
-    struct reason subject;
-    reason_set(&subject, "%.*s:%s:%.*s", SPAN_ARGS(finding->link), finding->function.direction,
-        SPAN_ARGS(finding->function.name));
-    return subject;
-}
-
 /* A bridge that has not seen its cluster knows only of the losses whose alerts it has restored. */
 static bool
 is_provider_unknown(const struct admin_bridge *admin, const struct used_function *used)
@@ -96,9 +86,9 @@ is_provider_unknown(const struct admin_bridge *admin, const struct used_function
         return false;
     }
     struct finding finding = flow_begin_finding(admin, &used->flow, FINDING_FUNCTION_LOST);
-    const struct reason subject = subject_of(&finding);
+    const struct reason subject = finding_subject_of_function(&finding);
     finding.subject = span_from_text(subject.text);
-    return findings_find_own_firing(admin, &finding) == NULL;
+    return findings_standing_of(admin, &finding).own == NULL;
 }
 
 /* An import is not lost while another link, bridge or node provides its name. */
@@ -228,11 +218,11 @@ are_acknowledged(const struct admin_bridge *admin, const struct lost_members *me
     bool is_acknowledged = false;
     for (uint32_t i = 0; i < members->count; i++) {
         const struct span url = members->urls[i];
-        const struct finding finding = { NOTED(&admin->alerts.findings, member_notes, url)->kind,
-            url, .cause = "" };
-        if (findings_is_acknowledged(admin, &finding)) {
+        const struct finding_standing standing = findings_standing_of(
+            admin, FINDING_OF(NOTED(&admin->alerts.findings, member_notes, url)->kind, url));
+        if (standing.is_acknowledged) {
             is_acknowledged = true;
-        } else if (findings_find_firing(admin, &finding) != NULL) {
+        } else if (standing.firing != NULL) {
             return false;
         }
     }
@@ -392,15 +382,14 @@ add_drain(struct reason *message, struct finding *finding, const struct admin_br
         "the link is drained on this bridge, and no other link or sibling has the function");
     flow_blame(admin, flow, finding, PARTY_BRIDGE, SPAN_NONE);
     finding->remedy = "mpregctl link enable LINK ends the drain";
-    SIBLINGS_EACH (i, &admin->siblings) {
-        const json_t *entry = admin->siblings.slots[i].entry;
-        const struct finding_item down =
-            finding_decode(findings_find_at_sibling(entry, FINDING_LINK_DOWN, finding->link));
-        if (down.kind == FINDING_LINK_DOWN) {
-            reason_add(message, "; on %s, %s", admin_get_text(entry, "bridge"), down.cause);
-            finding->party = down.party;
+    EACH_SIBLING (sibling, &admin->alerts.findings.siblings) {
+        const struct finding_item *down =
+            findings_find_at_sibling(sibling, FINDING_LINK_DOWN, finding->link);
+        if (down != NULL) {
+            reason_add(message, "; on %s, %s", sibling->name, down->cause);
+            finding->party = down->party;
             finding->party_link =
-                finding->party == PARTY_BRIDGE ? admin_get_span(entry, "bridge") : SPAN_NONE;
+                down->party == PARTY_BRIDGE ? span_from_text(sibling->name) : SPAN_NONE;
             finding->remedy = "repair the sibling's link; if the fault is only there, mpregctl "
                               "link enable LINK helps meanwhile";
             return;
@@ -445,11 +434,11 @@ static void
 note_broken_path(struct flow_round *round, const struct used_function *used)
 {
     const struct rib_import *import = used->import;
-    if (import == NULL ? flow_conditions_has(round, FLOW_CUT_OFF, used->flow.origin) &&
+    if (import == NULL ? flow_conditions_has(round->admin, FLOW_CUT_OFF, used->flow.origin) &&
                              !flow_ways_is_offered(round, used->flow.origin)
                        : kept_attributes(&import->in)->unreachable &&
                              !may_lack_provider(bridge_rib(round->admin->bridge), import)) {
-        flow_conditions_note(round, FLOW_CUT_OFF, used->flow.origin);
+        (void)flow_conditions_note(round->admin, FLOW_CUT_OFF, used->flow.origin);
     }
 }
 
@@ -488,23 +477,15 @@ report(struct flow_round *round, const struct used_function *used)
         return;
     }
     struct finding finding = flow_begin_finding(admin, flow, FINDING_FUNCTION_LOST);
-    struct flow_fault fault = { .cause = LINK_CAUSE_UNKNOWN };
-    const struct reason subject = subject_of(&finding);
-    struct reason message;
-    reason_set(&message, "%s %.*s of link %.*s is gone after ",
-        flow->direction == POLICY_EXPORT ? "Export" : "Import", SPAN_ARGS(flow->name),
-        SPAN_ARGS(finding.link));
+    const struct reason subject = finding_subject_of_function(&finding);
     finding.subject = span_from_text(subject.text);
-    finding.cause = message.text;
     /* While a lost member explains the loss, only that member has an alert to acknowledge. */
     finding.is_acknowledged =
         are_acknowledged(admin, NOTED_LAST(findings, lost_members, finding.subject));
-    /* A function may be in use under several names on the link, but has one finding. */
-    if (!flow_losses_is_missed(admin, &finding, &used->use->clock, subject.text) ||
-        !findings_mark(findings, finding.kind, finding.subject) ||
-        !findings_may_name(admin, &finding)) {
+    if (!flow_losses_may_report(admin, &finding, &used->use->clock, subject.text)) {
         return;
     }
+    struct flow_fault fault = { .cause = LINK_CAUSE_UNKNOWN };
     if (flow->direction == POLICY_IMPORT) {
         fault = flow_find_fault(round->admin, &used->flow);
         round->links[flow->link].blames_cluster |=
@@ -520,9 +501,13 @@ report(struct flow_round *round, const struct used_function *used)
     finding.since = since;
     flow_conditions_date(round, &finding, finding.subject);
     finding.since = since.ns != 0 ? since : finding.since;
+    struct reason message;
+    reason_set(&message, "%s %.*s of link %.*s is gone after ",
+        flow->direction == POLICY_EXPORT ? "Export" : "Import", SPAN_ARGS(flow->name),
+        SPAN_ARGS(finding.link));
     add_calls(&message, admin, used->use);
     add_cause(&message, &finding, admin, used, &fault);
-    findings_report(admin, &finding);
+    findings_say(admin, &finding, "%s", message.text);
 }
 
 /* Only the callers see whether the local function serves them, so this raises no alert. */
@@ -534,15 +519,13 @@ check_displaced(struct admin_bridge *admin, const struct used_function *used)
         return;
     }
     struct finding finding = flow_begin_finding(admin, &used->flow, FINDING_IMPORT_DISPLACED);
-    struct reason cause;
-    reason_set(&cause, "Import %.*s of link %.*s was in use, and a local function has displaced it",
-        SPAN_ARGS(used->flow.name), SPAN_ARGS(finding.link));
     finding.subject = used->flow.name;
-    finding.cause = cause.text;
     flow_blame(admin, &used->flow, &finding, PARTY_CLUSTER, SPAN_NONE);
     if (admin->alerts.findings.next.counts[finding.kind][FINDING_SEVERITY_WARNING] <
         FINDINGS_OF_KIND_MAX) {
-        findings_report(admin, &finding);
+        findings_say(admin, &finding,
+            "Import %.*s of link %.*s was in use, and a local function has displaced it",
+            SPAN_ARGS(used->flow.name), SPAN_ARGS(finding.link));
     }
 }
 
@@ -671,17 +654,16 @@ check_use(struct flow_round *round, struct function_use *use)
 static void
 check_partner(struct flow_round *round, const struct flow_link *link, struct span name)
 {
-    struct reason cause;
     bool blames_cluster =
-        link->blames_cluster || flow_conditions_has(round, FLOW_BLAMES_CLUSTER, name);
-    struct finding finding = { FINDING_PARTNER_UNREACHABLE, name, .cause = cause.text, .link = name,
+        link->blames_cluster || flow_conditions_has(round->admin, FLOW_BLAMES_CLUSTER, name);
+    struct finding finding = { FINDING_PARTNER_UNREACHABLE, name, .link = name,
         .has_ended = !link->is_unreachable && !link->lacks_cluster };
     struct findings *findings = &round->admin->alerts.findings;
     /* A link that is down cannot show a repair. Its return may find the functions withdrawn, and so no longer unreachable. */
-    finding.has_ended &= link->is_up || findings_find_firing(round->admin, &finding) == NULL;
+    finding.has_ended &= link->is_up || findings_standing_of(round->admin, &finding).firing == NULL;
     bool is_silent =
-        finding.has_ended ? NOTED_LAST(findings, link_notes, name)->was_silent : link->is_silent;
-    NOTE(findings, link_notes, name)->was_silent = is_silent;
+        findings_keep_party(findings, &finding, link->is_silent ? PARTY_PATH : PARTY_OF_ROW,
+            finding.has_ended) == PARTY_PATH;
     finding.party = blames_cluster ? PARTY_PARTNER_CLUSTER : is_silent ? PARTY_PATH : PARTY_OF_ROW;
     if (finding.has_ended &&
         findings_has_lasted(findings, &finding, TIMER_ENDED, FINDINGS_PRESENT_S)) {
@@ -689,31 +671,46 @@ check_partner(struct flow_round *round, const struct flow_link *link, struct spa
     }
     flow_conditions_date(round, &finding, name);
     if (blames_cluster) {
-        flow_conditions_note(round, FLOW_BLAMES_CLUSTER, name);
+        (void)flow_conditions_note(round->admin, FLOW_BLAMES_CLUSTER, name);
     }
-    reason_set(&cause, "link %.*s: the partner's bridge %s", SPAN_ARGS(name),
-        blames_cluster ? "gets no answer from its cluster"
-        : is_silent    ? "is silent, or the path to it is cut"
-                       : "is silent, or gets no answer from its cluster");
     if (link->is_up) {
-        findings_report(round->admin, &finding);
+        findings_say(round->admin, &finding, "link %.*s: the partner's bridge %s", SPAN_ARGS(name),
+            blames_cluster ? "gets no answer from its cluster"
+            : is_silent    ? "is silent, or the path to it is cut"
+                           : "is silent, or gets no answer from its cluster");
     }
 }
 
-void
-flow_functions_check(struct flow_round *round)
+/* A reload may have removed the link since the round's first slice. */
+static bool
+has_link(const struct bridge *bridge, const struct function_use *use)
 {
-    note_members(round->admin);
-    LIST_EACH (struct function_use, use, &round->admin->state->uses.all, in_all) {
-        if (use->session != SESSION_NONE && use_clock_is_watched(&use->clock)) {
+    uint32_t link = session_id_link(use->session);
+    return use->session != SESSION_NONE && bridge_link_is_there(bridge, link) &&
+           span_equal(bridge_link_name(bridge, link), use->names.link);
+}
+
+void
+flow_functions_check(struct flow_round *round, size_t count)
+{
+    struct flow_table *table = round->table;
+    for (; table->last_use->next != &round->admin->state->uses.all; table->use_count++) {
+        if (count-- == 0) {
+            return;
+        }
+        table->last_use = table->last_use->next;
+        struct function_use *use = CONTAINER_OF(table->last_use, struct function_use, in_all);
+        if (use_clock_is_watched(&use->clock) && has_link(round->admin->bridge, use)) {
             check_use(round, use);
         }
     }
+    table->last_use = NULL;
+    table->use_count = 0;
+    note_members(round->admin);
     for (uint32_t i = 0; admin_bridge_seek_link(round->admin, &i); i++) {
-        struct session_name memory;
-        const struct span name = bridge_session_name(round->admin->bridge, i, &memory);
+        const struct span name = bridge_link_name(round->admin->bridge, i);
         if (round->links[i].is_unreachable ||
-            flow_conditions_has(round, FINDING_PARTNER_UNREACHABLE, name)) {
+            flow_conditions_has(round->admin, FINDING_PARTNER_UNREACHABLE, name)) {
             check_partner(round, &round->links[i], name);
         }
     }

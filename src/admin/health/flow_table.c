@@ -191,20 +191,6 @@ flow_table_read(struct flow_table *table, const json_t *item, uint64_t age_ns, s
     return known;
 }
 
-static void
-restore_conditions(struct flow_table *table, json_t *ages, uint64_t age_ns, struct instant now)
-{
-    const char *key = NULL;
-    const json_t *value = NULL;
-    json_object_foreach(ages, key, value)
-    {
-        uint64_t since_ns = now.ns - min_u64(read_number(value) * MS_NS + age_ns, now.ns);
-        flow_conditions_restore(
-            table, span_from_text(key), (struct instant){ max_u64(since_ns, 1) });
-    }
-    round_notes_end_round(&table->notes);
-}
-
 json_t *
 flow_table_save(const struct flow_table *table, struct now now)
 {
@@ -240,5 +226,11 @@ flow_table_restore(struct flow_table *table, const json_t *stored, struct now no
         }
     }
     (void)json_object_update(table->origins, json_object_get(stored, "origins"));
-    restore_conditions(table, json_object_get(stored, "conditions"), age_ns, now.mono);
+    json_t *ages = json_object_get(stored, "conditions");
+    EACH_KEY (key, ages) {
+        uint64_t ago_ns = read_number(json_object_get(ages, key)) * MS_NS + age_ns;
+        flow_conditions_restore(table, span_from_text(key),
+            (struct instant){ now.mono.ns - min_u64(ago_ns, now.mono.ns - 1) });
+    }
+    round_notes_end_round(&table->notes);
 }

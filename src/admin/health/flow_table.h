@@ -11,10 +11,17 @@
 #include "admin/health/flow.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "bridge/bridge.h"
 
 /* A partner has so many topics, and so many functions. A further one replaces an unused one, else one that came once, else the oldest. */
 #define FLOWS_OF_PARTNER_MAX 128u
 #define FLOWS_MAX            2048u
+
+/* Visit the keys of an object. */
+#define EACH_KEY(key_, object_)                                                                    \
+    for (const char *key_ = json_object_iter_key(json_object_iter(object_)); (key_) != NULL;       \
+         (key_) =                                                                                  \
+             json_object_iter_key(json_object_iter_next(object_, json_object_key_to_iter(key_))))
 
 struct flow_pace {
     struct instant used_at;
@@ -34,14 +41,24 @@ struct known_flow {
     bool is_own;               /* this bridge has carried it last */
     struct instant left_until; /* the sibling that has carried it last evaluates it */
     /* Only topics use the members below. */
-    struct instant open_since; /* it has had a subscriber and no obstacle since then */
-    struct instant
-        stopped_since;        /* an obstacle appeared, and nothing has arrived since; or .ns 0 */
-    enum finding_party party; /* of that obstacle */
+    struct instant open_since;    /* it has had a subscriber and no obstacle since then */
+    struct instant stopped_since; /* an obstacle appeared, and nothing has come since; or .ns 0 */
+    enum finding_party party;     /* of that obstacle */
     struct span party_federation; /* owned */
     struct span obstacle;         /* its text, unless it is our own link; owned */
     struct span member;           /* the URL of its subscriber's server or node; owned */
     bool is_cut_off;              /* its last subscriber went when that member stopped answering */
+};
+
+/* The state of a link and its flows in one round. */
+struct flow_link {
+    bool is_up;
+    bool is_needed;       /* it is not up, and an import in use has no other way */
+    bool is_unreachable;  /* the partner cannot reach one of its own functions */
+    bool is_silent;       /* a session that had a lost function hears nothing from the partner */
+    bool lacks_cluster;   /* a lost function suggests that the partner has no server or node */
+    bool blames_cluster;  /* the partner's bridge has said so itself */
+    uint32_t asked_count; /* of its idle topics */
 };
 
 struct flow_table {
@@ -52,12 +69,16 @@ struct flow_table {
     struct list buckets[256]; /* by a hash of the partner, so a new flow searches few others */
     struct instant noted_at;  /* earlier publications have been noted */
     json_t *origins;          /* {partner: {origin: true}}: all that each hub has offered */
-    json_t *
-        routes; /* {origin: {partner: true}}: who offers functions of an origin, as of `rib_changes` */
+    json_t *routes; /* {origin: {partner: true}}: who offers its functions, as of `rib_changes` */
     uint64_t rib_changes;
     json_t *taken;            /* {origin: partner}: the ways by which this bridge takes topics */
     struct round_notes notes; /* flow_conditions.c */
     bool has_news;            /* that the store lacks */
+    /* Of the open round. */
+    struct list *
+        last_use; /* the one that it has checked last, in function_uses.all; NULL: it has not begun */
+    size_t use_count; /* that it has checked */
+    struct flow_link links[RIB_LINKS_MAX];
 };
 
 void flow_table_init(struct flow_table *table, struct hash_key hash_key);

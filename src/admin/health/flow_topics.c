@@ -144,11 +144,10 @@ knows_ways(const struct admin_link *link)
 {
     const struct span partner = link->stats.federation;
     bool knows = admin_topics_is_carrying(link);
-    SIBLINGS_EACH (i, &link->admin->siblings) {
-        const struct admin_sibling *sibling = &link->admin->siblings.slots[i];
+    EACH_SIBLING (sibling, &link->admin->alerts.findings.siblings) {
         knows |=
-            sibling->flows != NULL && json_object_getn(json_object_get(sibling->entry, "carries"),
-                                          (const char *)partner.data, partner.size) != NULL;
+            sibling->slot->flows != NULL &&
+            json_object_getn(sibling->carries, (const char *)partner.data, partner.size) != NULL;
     }
     return knows;
 }
@@ -208,13 +207,14 @@ report(struct admin_bridge *admin, const struct finding *finding)
         uint32_t counts[2][2]; /* [stopped later][silenced] */
     };
     const struct now now = admin->alerts.findings.now;
-    const struct alert *firing = findings_find_firing(admin, finding);
+    const struct finding_standing standing = findings_standing_of(admin, finding);
+    const struct alert *firing = standing.firing;
     bool is_later =
         firing != NULL &&
         firing->fired_at.ns < now.wall.ns - (int64_t)instant_between(finding->since, now.mono);
     struct named_topics *named = NOTE(&admin->alerts.findings, named_topics, finding->link,
         .detail = finding->origin, .number = finding->kind);
-    if (named->counts[is_later][findings_is_silenced(admin, finding)]++ < NAMED_MAX) {
+    if (named->counts[is_later][standing.is_silenced]++ < NAMED_MAX) {
         findings_report(admin, finding);
     }
 }
@@ -302,20 +302,28 @@ has_broken_lately(const struct known_flow *known, struct instant now)
            instant_between(known->open_since, now) < FINDINGS_TOGETHER_S * SEC_NS;
 }
 
+/* The topic's last obstacle, in these words. */
+static struct flow_fault
+recall_fault(const struct known_flow *known, struct span text, const char *remedy)
+{
+    struct flow_fault fault = { .party = known->party, .remedy = remedy };
+    reason_set(&fault.text, "%.*s", SPAN_ARGS(text));
+    reason_set(&fault.federation, "%.*s", SPAN_ARGS(known->party_federation));
+    return fault;
+}
+
 /* An origin in a crash loop is never away for as long as the alert waits. So between the breaks, the finding stays as one that has stopped. */
 static void
 check_flapping(struct flow_round *round, const struct known_flow *known)
 {
     if (!has_broken_lately(known, round->now) || !round->links[known->is.link].is_up ||
-        !flow_conditions_has(round, FLOW_FLAPPING, known->key)) {
+        !flow_conditions_has(round->admin, FLOW_FLAPPING, known->key)) {
         return;
     }
-    flow_conditions_note(round, FLOW_FLAPPING, known->key);
+    (void)flow_conditions_note(round->admin, FLOW_FLAPPING, known->key);
     if (known->stopped_since.ns == 0 && instant_reached(known->left_until, round->now)) {
-        struct flow_fault fault = { .party = PARTY_PATH,
-            .text = { "a link on its way keeps breaking" },
-            .remedy = "ask the partner to run mpregctl doctor" };
-        reason_set(&fault.federation, "%.*s", SPAN_ARGS(known->party_federation));
+        const struct flow_fault fault = recall_fault(known,
+            SPAN("a link on its way keeps breaking"), "ask the partner to run mpregctl doctor");
         report_stopped(round, known, &fault);
     }
 }
@@ -327,9 +335,7 @@ check_idle(struct flow_round *round, struct known_flow *known, const struct topi
     /* A silent link answers no inquiry, so the last obstacle stands until the link counts as down. */
     if (fault.is_own_link && fault.cause == LINK_CAUSE_DOWN && round->links[known->is.link].is_up &&
         known->stopped_since.ns != 0 && known->obstacle.size > 0) {
-        fault = (struct flow_fault){ .party = known->party };
-        reason_set(&fault.text, "%.*s", SPAN_ARGS(known->obstacle));
-        reason_set(&fault.federation, "%.*s", SPAN_ARGS(known->party_federation));
+        fault = recall_fault(known, known->obstacle, NULL);
     }
     flow_table_set_text(round->table, &known->obstacle,
         fault.party == PARTY_OF_ROW || fault.is_own_link ? SPAN_NONE
@@ -343,12 +349,12 @@ check_idle(struct flow_round *round, struct known_flow *known, const struct topi
         return;
     }
     if (fault.cause == LINK_CAUSE_DOWN && !fault.is_own_link && known->is.origin.size > 0) {
-        flow_conditions_note(round, FLOW_CUT_OFF, known->is.origin);
+        (void)flow_conditions_note(round->admin, FLOW_CUT_OFF, known->is.origin);
     }
     if (fault.party != PARTY_OF_ROW) {
         if (known->stopped_since.ns == 0 && fault.party == PARTY_PATH && !fault.is_own_link &&
             has_broken_lately(known, round->now)) {
-            flow_conditions_note(round, FLOW_FLAPPING, known->key);
+            (void)flow_conditions_note(round->admin, FLOW_FLAPPING, known->key);
         }
         known->stopped_since = known->stopped_since.ns != 0 ? known->stopped_since : round->now;
         known->open_since = round->now;
@@ -360,10 +366,8 @@ check_idle(struct flow_round *round, struct known_flow *known, const struct topi
             keep_in_use(known, round->now);
         }
     } else if (awaits_return(known, round->now)) {
-        fault = (struct flow_fault){ .party = known->party,
-            .text = { "it has not returned since the fault ended" },
-            .remedy = "wait: an MPREG server remembers for 30 s where a topic goes" };
-        reason_set(&fault.federation, "%.*s", SPAN_ARGS(known->party_federation));
+        fault = recall_fault(known, SPAN("it has not returned since the fault ended"),
+            "wait: an MPREG server remembers for 30 s where a topic goes");
     } else {
         known->stopped_since.ns = 0;
     }
@@ -454,7 +458,7 @@ flow_topics_check(struct flow_round *round, struct known_flow *known)
         known->stopped_since.ns = 0;
         /* The federations behind a hub warn of their own subscribers. */
         if (!is_hub || had_subscriber ||
-            flow_conditions_has(round, FINDING_TOPIC_UNREAD, known->key)) {
+            flow_conditions_has(round->admin, FINDING_TOPIC_UNREAD, known->key)) {
             check_unread(round, known, &rule);
         }
         return;

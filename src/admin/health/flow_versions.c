@@ -110,9 +110,7 @@ report(struct admin_bridge *admin, const struct required_function *function,
         return false;
     }
     const struct span link = bridge_link_stats(admin->bridge, index).name;
-    struct reason subject;
     struct reason cause;
-    reason_set(&subject, "%.*s:import:%.*s", SPAN_ARGS(link), SPAN_ARGS(function->name));
     reason_set(&cause, "Import %.*s of link %.*s is no longer offered %s ",
         SPAN_ARGS(function->name), SPAN_ARGS(link),
         requirement->constraint.size > 0 ? "in" : "with");
@@ -127,6 +125,7 @@ report(struct admin_bridge *admin, const struct required_function *function,
     }
     const struct flow flow = flow_of_import(admin, index, function->name);
     struct finding finding = flow_begin_finding(admin, &flow, FINDING_FUNCTION_LOST);
+    const struct reason subject = finding_subject_of_function(&finding);
     finding.subject = span_from_text(subject.text);
     finding.cause = cause.text;
     finding.since = absences_since(admin->record, flow_subject(admin, &flow), true);
@@ -139,9 +138,7 @@ report(struct admin_bridge *admin, const struct required_function *function,
     if (requirement->clock.left_ns > 0) {
         absences_note_missed_version(admin->record, flow_subject(admin, &flow), &query.constraint);
     }
-    if (flow_losses_is_missed(admin, &finding, &requirement->clock, key) &&
-        findings_mark(findings, finding.kind, finding.subject) &&
-        findings_may_name(admin, &finding)) {
+    if (flow_losses_may_report(admin, &finding, &requirement->clock, key)) {
         findings_report(admin, &finding);
     }
     return true;
@@ -152,20 +149,17 @@ check_unmet(
     struct admin_bridge *admin, const struct required_function *function, struct requirement *slot)
 {
     struct reason key;
-    struct reason cause;
     reason_set(&key, "%.*s ", SPAN_ARGS(function->name));
     add_description(&key, slot->constraint, query_of(function, slot).resources);
-    const struct finding left = { FINDING_VERSION_LEFT, span_from_text(key.text),
-        .cause = cause.text };
+    const struct finding *left = FINDING_OF(FINDING_VERSION_LEFT, span_from_text(key.text));
     bool has_left = false;
-    SIBLINGS_EACH (i, &admin->siblings) {
-        has_left |= findings_find_at_sibling(
-                        admin->siblings.slots[i].entry, left.kind, left.subject) != NULL;
+    EACH_SIBLING (sibling, &admin->alerts.findings.siblings) {
+        has_left |= findings_find_at_sibling(sibling, left->kind, left->subject) != NULL;
     }
     /* A server sends its calls to one bridge, so only that one sees the callers move on. Its note tells the siblings. */
     if (requirement_is_replaced(function, slot)) {
-        reason_set(&cause, "%s is no longer offered, and its callers have moved on", key.text);
-        findings_report(admin, &left);
+        findings_say(
+            admin, left, "%s is no longer offered, and its callers have moved on", key.text);
         flow_losses_set_state(admin, &slot->clock, USE_SERVED);
     } else if (has_left) {
         *slot = (struct requirement){ .calls = 0 };

@@ -92,17 +92,11 @@ note_link(struct flow_round *round, uint32_t index)
 
 /* Only a carrier sees the ways of topics, so its siblings learn them from it. */
 static void
-note_sibling(struct flow_round *round, const json_t *flows)
+note_sibling(struct flow_round *round, const struct sibling_view *sibling)
 {
-    const char *partner = NULL;
-    const char *origin = NULL;
-    json_t *origins = NULL;
-    const json_t *value = NULL;
-    (void)json_object_update(round->taken, json_object_get(flows, "taken"));
-    json_object_foreach(json_object_get(flows, "origins"), partner, origins)
-    {
-        json_object_foreach(origins, origin, value)
-        {
+    (void)json_object_update(round->taken, sibling->taken);
+    EACH_KEY (partner, sibling->origins) {
+        EACH_KEY (origin, json_object_get(sibling->origins, partner)) {
             note_origin(round, span_from_text(partner), span_from_text(origin));
         }
     }
@@ -123,8 +117,8 @@ flow_ways_begin(struct flow_round *round)
         note_link(round, link);
     }
     note_routes(round);
-    SIBLINGS_EACH (i, &round->admin->siblings) {
-        note_sibling(round, round->admin->siblings.slots[i].flows);
+    EACH_SIBLING (sibling, &round->admin->alerts.findings.siblings) {
+        note_sibling(round, sibling);
     }
     (void)json_object_update(round->taken, table->taken);
     json_object_foreach_safe(table->origins, next, partner, origins)
@@ -158,11 +152,8 @@ find_working_link(const struct flow_round *round, const char *partner, uint32_t 
 bool
 flow_ways_is_offered(const struct flow_round *round, struct span origin)
 {
-    const char *partner = NULL;
-    const json_t *value = NULL;
     uint32_t link = 0;
-    json_object_foreach(get(round->table->routes, origin), partner, value)
-    {
+    EACH_KEY (partner, get(round->table->routes, origin)) {
         if (find_working_link(round, partner, &link)) {
             return true;
         }
@@ -216,11 +207,8 @@ meets_demand(const struct flow_round *round, struct demand demand, uint32_t othe
 static bool
 has_replacement(const struct flow_round *round, struct demand demand, json_t *partners)
 {
-    const char *partner = NULL;
-    const json_t *value = NULL;
     uint32_t link = 0;
-    json_object_foreach(partners, partner, value)
-    {
+    EACH_KEY (partner, partners) {
         if (!span_is(demand.failed->federation, partner) &&
             find_working_link(round, partner, &link) && meets_demand(round, demand, link)) {
             return true;
@@ -233,7 +221,7 @@ static void
 add_partners_of(const struct flow_round *round, struct span origin, json_t *partners)
 {
     const char *taken = json_string_value(get(round->taken, origin));
-    if (flow_conditions_has(round, FLOW_CUT_OFF, origin)) {
+    if (flow_conditions_has(round->admin, FLOW_CUT_OFF, origin)) {
         return;
     }
     (void)json_object_update(partners, get(round->table->routes, origin));
@@ -247,11 +235,8 @@ static bool
 is_reached_otherwise(const struct flow_round *round, const struct bridge_link_stats *link)
 {
     json_t *partners = json_object();
-    const char *origin = NULL;
-    const json_t *value = NULL;
     add_partners_of(round, link->federation, partners);
-    json_object_foreach(get(round->table->origins, link->federation), origin, value)
-    {
+    EACH_KEY (origin, get(round->table->origins, link->federation)) {
         add_partners_of(round, span_from_text(origin), partners);
     }
     bool is_reached =
@@ -274,7 +259,7 @@ has_other_way(const struct flow_round *round, const struct bridge_link_stats *li
     }
     /* Only the hub can tell a new process who is behind it. Until then, the stored judgement holds while another link gets publications. */
     if (link_health_up_ns(link->availability, round->now) == 0 &&
-        flow_conditions_has(round, FLOW_WAS_COVERED, link->name) &&
+        flow_conditions_has(round->admin, FLOW_WAS_COVERED, link->name) &&
         get(round->table->origins, link->federation) == NULL &&
         has_replacement(round, (struct demand){ link, .has_topics = true }, round->partners)) {
         return true;
@@ -291,11 +276,8 @@ has_other_way(const struct flow_round *round, const struct bridge_link_stats *li
 static void
 note_lost_origin(struct flow_round *round, const struct bridge_link_stats *link)
 {
-    const char *origin = NULL;
-    const json_t *value = NULL;
-    json_object_foreach(get(round->table->origins, link->federation), origin, value)
-    {
-        if (flow_conditions_has(round, FLOW_CUT_OFF, span_from_text(origin))) {
+    EACH_KEY (origin, get(round->table->origins, link->federation)) {
+        if (flow_conditions_has(round->admin, FLOW_CUT_OFF, span_from_text(origin))) {
             struct findings *findings = &round->admin->alerts.findings;
             NOTE(findings, link_notes, link->name)->lost_origin =
                 round_notes_copy(&findings->notes, span_from_text(origin));
@@ -310,11 +292,11 @@ check_failed_link(struct flow_round *round, uint32_t index)
     const struct bridge_link_stats link = bridge_link_stats(round->admin->bridge, index);
     if (has_other_way(round, &link) && !json_memory_has_failed()) {
         NOTE(&round->admin->alerts.findings, link_notes, link.name)->has_other_way = true;
-        flow_conditions_note(round, FLOW_WAS_COVERED, link.name);
+        (void)flow_conditions_note(round->admin, FLOW_WAS_COVERED, link.name);
         return false;
     }
-    if (flow_conditions_has(round, FLOW_WAS_COVERED, link.name)) {
-        flow_conditions_note(round, FLOW_WAS_COVERED, link.name);
+    if (flow_conditions_has(round->admin, FLOW_WAS_COVERED, link.name)) {
+        (void)flow_conditions_note(round->admin, FLOW_WAS_COVERED, link.name);
         note_lost_origin(round, &link);
     }
     return !link.disabled && admin_partners_find_cover(round->admin, &link) == NULL;
@@ -336,8 +318,6 @@ flow_ways_end(struct flow_round *round)
                 round->admin, &use->clock, is_interrupted[link] ? USE_MISSED : USE_SERVED);
         }
     }
-    json_decref(round->partners);
-    json_decref(round->taken);
 }
 
 const char *

@@ -8,6 +8,9 @@
 /* Long enough for a sibling to read the item, and over before that sibling takes the flow over. */
 #define ACKNOWLEDGED_USE_NS (FINDINGS_PRESENT_S * SEC_NS / 2)
 
+/* The functions of one slice take a few milliseconds, also if all are lost. */
+constexpr size_t SLICE_FUNCTIONS = 2000;
+
 /* A sibling must not inherit a loss that is acknowledged, since it would alert again. */
 static uint64_t
 shared_use_ns(const struct use_clock *clock)
@@ -60,16 +63,15 @@ flows_describe(const struct admin_bridge *admin, struct instant now)
 
 /* A sibling evaluates its flows while it has a working link to their partner. Each of its lists is read once. */
 static void
-merge_sibling(struct flow_round *round, const struct admin_sibling *sibling)
+merge_sibling(struct flow_round *round, const struct sibling_view *view)
 {
+    const struct admin_sibling *sibling = view->slot;
     const json_t *list = json_object_get(sibling->flows, "list");
     for (size_t i = 0; i < min_u64(json_array_size(list), FLOWS_MAX); i++) {
-        const json_t *item = json_array_get(list, i);
-        const json_t *partner = json_object_get(
-            json_object_get(sibling->entry, "partners"), admin_get_text(item, "partner"));
-        struct known_flow *known = flow_table_read(
-            round->table, item, instant_between(sibling->seen_at, round->now), round->now);
-        if (known != NULL && json_object_size(json_object_get(partner, "working")) > 0) {
+        struct known_flow *known = flow_table_read(round->table, json_array_get(list, i),
+            instant_between(sibling->seen_at, round->now), round->now);
+        if (known != NULL &&
+            json_object_size(sibling_partner_of(view->partners, known->partner).working) > 0) {
             known->left_until = instant_after(round->now, FINDINGS_PRESENT_S * SEC_NS);
         }
     }
@@ -122,21 +124,55 @@ check_known(struct flow_round *round, struct known_flow *known)
     }
 }
 
+/* Links come and go between two slices, so each finds the ways anew. */
+static struct flow_round
+begin_slice(struct admin_bridge *admin)
+{
+    const struct now now = admin->alerts.findings.now;
+    struct flow_table *table = &admin->state->flows;
+    struct flow_round round = { admin, table, now.mono, .links = table->links };
+    if (table->last_use == NULL) {
+        memset(table->links, 0, sizeof(table->links));
+        function_uses_update(&admin->state->uses, now);
+        table->last_use = &admin->state->uses.all;
+    }
+    flow_ways_begin(&round);
+    return round;
+}
+
+static void
+end_slice(const struct flow_round *round)
+{
+    json_decref(round->partners);
+    json_decref(round->taken);
+}
+
+bool
+flows_run_slice(struct admin_bridge *admin)
+{
+    if (admin->state == NULL ||
+        admin->state->uses.by_names.count <= admin->state->flows.use_count + SLICE_FUNCTIONS) {
+        return false;
+    }
+    struct flow_round round = begin_slice(admin);
+    flow_functions_check(&round, SLICE_FUNCTIONS);
+    end_slice(&round);
+    return true;
+}
+
 void
 flows_check(struct admin_bridge *admin)
 {
     const struct now now = admin->alerts.findings.now;
-    struct flow_round round = { .admin = admin, .table = &admin->state->flows, .now = now.mono };
-    flow_ways_begin(&round);
-    SIBLINGS_EACH (i, &admin->siblings) {
-        merge_sibling(&round, &admin->siblings.slots[i]);
+    struct flow_round round = begin_slice(admin);
+    EACH_SIBLING (sibling, &admin->alerts.findings.siblings) {
+        merge_sibling(&round, sibling);
     }
     for (uint32_t link = 0; admin_bridge_seek_link(admin, &link); link++) {
         flow_topics_note_arrivals(&round, link);
     }
     round.table->noted_at = now.mono;
-    function_uses_update(&admin->state->uses, now);
-    flow_functions_check(&round);
+    flow_functions_check(&round, SIZE_MAX);
     LIST_EACH (struct known_flow, known, &round.table->all, in_all) {
         /* Without memory, a partner may be missing from the round. */
         if (!json_memory_has_failed()) {
@@ -146,4 +182,5 @@ flows_check(struct admin_bridge *admin)
     flow_versions_check(admin->state, now);
     flow_ways_end(&round);
     flow_conditions_expire(&round);
+    end_slice(&round);
 }

@@ -6,27 +6,18 @@
 #include "admin/health/flow_table.h"
 #include "admin/usage/function_uses.h"
 
-/* The state of a link and its flows in one round. */
-struct flow_link {
-    bool is_up;
-    bool is_needed;       /* it is not up, and an import in use has no other way */
-    bool is_unreachable;  /* the partner cannot reach one of its own functions */
-    bool is_silent;       /* a session that had a lost function hears nothing from the partner */
-    bool lacks_cluster;   /* a lost function suggests that the partner has no server or node */
-    bool blames_cluster;  /* the partner's bridge has said so itself */
-    uint32_t asked_count; /* of its idle topics */
-};
-
 struct flow_round {
     struct admin_bridge *admin;
     struct flow_table *table;
     struct instant now;
-    json_t *partners; /* {federation: the index of its best link} */
-    json_t *taken;    /* flow_table.taken of all siblings */
-    struct flow_link links[RIB_LINKS_MAX];
+    json_t *partners;        /* {federation: the index of its best link} */
+    json_t *taken;           /* flow_table.taken of all siblings */
+    struct flow_link *links; /* those of `table` */
 };
 
-/* In each round of findings. The bridge has its records. */
+/* Check some of the functions in use, so that the loop is not held for all at once. false: so few are left that flows_check() takes them. */
+bool flows_run_slice(struct admin_bridge *admin);
+/* In each round of findings, after its slices. The bridge has its records. */
 void flows_check(struct admin_bridge *admin);
 
 /* The member "flows" of /v1/partners: those that this bridge has carried last, and its ways. */
@@ -44,13 +35,11 @@ enum {
     FLOW_CONDITION_COUNT,
 };
 
-void flow_conditions_note(struct flow_round *round, uint32_t what, struct span name);
-bool flow_conditions_has(const struct flow_round *round, uint32_t what, struct span name);
+/* Note a condition, and return its start. Without the bridge's records, none holds. */
+struct instant flow_conditions_note(struct admin_bridge *admin, uint32_t what, struct span name);
+bool flow_conditions_has(const struct admin_bridge *admin, uint32_t what, struct span name);
 /* Note a finding as a condition, with its kind as `what`, and give it the condition's start. */
 void flow_conditions_date(struct flow_round *round, struct finding *finding, struct span name);
-/* For a check that runs after flows_check(): note a condition, and return its start. Without the bridge's records, none holds. */
-struct instant flow_conditions_keep(struct admin_bridge *admin, uint32_t what, struct span name);
-bool flow_conditions_are_kept(const struct admin_bridge *admin, uint32_t what, struct span name);
 /* Hold the conditions whose names have this prefix while they cannot be checked, and for some time after. */
 void flow_conditions_hold(struct admin_bridge *admin, uint32_t what, struct span prefix);
 /* The names of the conditions of one kind that this bridge finds itself, for its siblings. */
@@ -77,7 +66,8 @@ const char *flow_ways_find_cover(
 
 /* ---- flow_functions.c, flow_versions.c ---- */
 
-void flow_functions_check(struct flow_round *round);
+/* Check up to `count` further functions. After the last one, also the partners that cannot reach theirs. */
+void flow_functions_check(struct flow_round *round, size_t count);
 void flow_versions_check(struct admin_state *state, struct now now);
 
 /* ---- flow_losses.c ---- */
@@ -86,9 +76,10 @@ void flow_losses_set_state(
     struct admin_bridge *admin, struct use_clock *clock, enum use_state state);
 /*
  * In each round of a loss: apply silences and acknowledgements to its clock and finding. `key` names
- * it among the siblings. false: an operator has given it up, and its clock has run out.
+ * it among the siblings. true: report it. Otherwise an operator has given it up and its clock has run
+ * out, or its function has a finding already, or is beyond the quota.
  */
-bool flow_losses_is_missed(
+bool flow_losses_may_report(
     struct admin_bridge *admin, struct finding *finding, struct use_clock *clock, const char *key);
 
 /* ---- findings_unshared.c ---- */

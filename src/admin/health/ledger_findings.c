@@ -162,28 +162,6 @@ is_by_our_setting(const struct draft *draft, const struct ledger_error *error)
         draft->admin->record, find_subject(draft), stored_time(error->last_at.wall));
 }
 
-/* A long outage of the link prunes its imports, and this bridge then refuses their calls as not found. */
-static bool
-is_by_lost_link(const struct draft *draft, const struct ledger_error *error)
-{
-    return has_code(error, CALL_NOT_FOUND) &&
-           absences_was_link_lost(
-               draft->admin->record, find_subject(draft), stored_time(error->last_at.wall));
-}
-
-/*
- * Whether a rule of the partner, since undone, has caused the error. The path shows no obstacle any more, so the stability record
- * decides. That record cannot tell a hub's rule from the origin's, so a function known to come through a hub does not count.
- */
-static bool
-is_by_undone_rule(const struct draft *draft, const struct ledger_error *error)
-{
-    return has_code(error, CALL_NOT_FOUND) && draft->fault.party == PARTY_OF_ROW &&
-           draft->flow.origin.size == 0 &&
-           absences_was_by_partners_policy(
-               draft->admin->record, find_subject(draft), stored_time(error->last_at.wall));
-}
-
 /* By the finding's subject: the outage that has refused the function's last call. */
 struct refusal_notes {
     enum finding_party party;
@@ -285,6 +263,29 @@ has_returned(const struct draft *draft, const struct ledger_error *error)
     return bridge_function_availability(draft->admin->bridge, &any).service == FUNCTION_SERVES;
 }
 
+/* Who had removed the import of a call that was refused beyond the link. PARTY_OF_ROW: the record does not tell. */
+static enum finding_party
+party_of_absence(const struct draft *draft, const struct ledger_error *error)
+{
+    struct record *record = draft->admin->record;
+    int64_t at_ms = stored_time(error->last_at.wall);
+    if (is_by_our_setting(draft, error)) {
+        return PARTY_BRIDGE;
+    }
+    if (!has_code(error, CALL_NOT_FOUND)) {
+        return PARTY_OF_ROW;
+    }
+    /* A long outage of the link prunes its imports. */
+    if (absences_was_link_lost(record, find_subject(draft), at_ms)) {
+        return find_outage(draft, error).party;
+    }
+    /* The path does not show a rule that was undone since. The record does, but cannot tell a hub's rule from the origin's. */
+    return draft->fault.party == PARTY_OF_ROW && draft->flow.origin.size == 0 &&
+                   absences_was_by_partners_policy(record, find_subject(draft), at_ms)
+               ? PARTY_PARTNER_BRIDGE
+               : PARTY_OF_ROW;
+}
+
 static void
 blame_error(struct draft *draft, const struct ledger_error *error)
 {
@@ -295,15 +296,11 @@ blame_error(struct draft *draft, const struct ledger_error *error)
     switch (error->place) {
     case LEDGER_BEYOND_LINK:
         ask_path(draft, error);
-        if (is_by_our_setting(draft, error)) {
-            finding->party = PARTY_BRIDGE;
-        } else if (is_by_lost_link(draft, error)) {
-            finding->party = find_outage(draft, error).party;
-        } else if (is_by_undone_rule(draft, error)) {
-            finding->party = PARTY_PARTNER_BRIDGE;
-        } else {
+        enum finding_party party = party_of_absence(draft, error);
+        if (party == PARTY_OF_ROW) {
             return;
         }
+        finding->party = party;
         break;
     case LEDGER_AT_PROVIDER:
     case LEDGER_AT_ORIGIN_BRIDGE:
@@ -550,7 +547,7 @@ report_deviation(struct admin_state *state, const struct usage_row *row,
         return;
     }
     draft.finding.has_ended = status->state == BASELINE_ENDED;
-    draft.finding.since = status->state == BASELINE_ENDED ? baseline->since : baseline->resumed_at;
+    draft.finding.since = baseline->resumed_at;
     reason_add(&draft.cause, "%" PRIu64 " of ", baseline->deviation.bad);
     add_calls(&draft.cause, state->admin, baseline->deviation.calls + baseline->recovery.calls,
         draft.group.link, instant_between(baseline->since, now));
@@ -570,9 +567,7 @@ report_deviation(struct admin_state *state, const struct usage_row *row,
     if (state->crashes.count > 0 && baseline->since.ns < state->admin->admin.started.mono.ns) {
         reason_add(&draft.cause, "; these counts can lack calls from before the bridge's crash");
     }
-    if (findings_may_name(state->admin, &draft.finding)) {
-        findings_report(state->admin, &draft.finding);
-    }
+    findings_report_within_quota(state->admin, &draft.finding);
 }
 
 /* ---- Runs of failures that are spread over siblings ---- */
@@ -612,9 +607,8 @@ share_run(struct admin_bridge *admin, struct span subject, const struct ledger_e
             json_pack("[I,I,I]", (json_int_t)sum.calls, (json_int_t)sum.first_ms,
                 (json_int_t)sum.last_ms));
     }
-    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        const json_t *run =
-            json_object_get(json_object_get(admin->siblings.slots[i].entry, "runs"), key.text);
+    EACH_SIBLING (sibling, &admin->alerts.findings.siblings) {
+        const json_t *run = json_object_get(sibling->runs, key.text);
         json_int_t calls = json_integer_value(json_array_get(run, 0));
         json_int_t first_ms = json_integer_value(json_array_get(run, 1));
         json_int_t last_ms = json_integer_value(json_array_get(run, 2));
@@ -659,9 +653,7 @@ evaluate_run(
         run.calls);
     describe_failures(
         &draft, &(struct ledger_status){ BASELINE_DEVIATES, &error->baseline, error });
-    if (findings_may_name(state->admin, &draft.finding)) {
-        findings_report(state->admin, &draft.finding);
-    }
+    findings_report_within_quota(state->admin, &draft.finding);
 }
 
 /* ---- Rules ---- */
@@ -696,8 +688,7 @@ is_group_down(const struct usage_group *group, struct instant now)
 }
 
 static void
-describe_success_rate(struct draft *draft, struct alert_fault *fault,
-    const struct config_alert *rule, uint64_t period_ns)
+describe_success_rate(struct draft *draft, const struct config_alert *rule, uint64_t period_ns)
 {
     const struct usage_sums *recent = &draft->group.recent;
     const struct ledger_error *error = find_last_error(&draft->group.rows[0]->ledger_item->entry);
@@ -717,13 +708,11 @@ describe_success_rate(struct draft *draft, struct alert_fault *fault,
     draft->finding.has_ended = has_recovered(draft);
     draft->finding.function.is_down =
         is_group_down(&draft->group, draft->admin->alerts.findings.now.mono);
-    fault->value_billionths = (int64_t)(rate * 1e9);
-    fault->limit_billionths = (int64_t)rule->limit_value * 1000;
+    draft->finding.value_billionths = (int64_t)(rate * 1e9);
 }
 
 static void
-describe_latency(struct draft *draft, struct alert_fault *fault, const struct config_alert *rule,
-    uint64_t period_ns)
+describe_latency(struct draft *draft, const struct config_alert *rule, uint64_t period_ns)
 {
     const struct usage_group *group = &draft->group;
     uint64_t p95_ns = ledger_rules_p95_ns(group, LATENCY_TOTAL);
@@ -741,8 +730,7 @@ describe_latency(struct draft *draft, struct alert_fault *fault, const struct co
     blame_time(draft->admin, &draft->finding, &draft->cause, group->rows[0],
         ledger_rules_p95_ns(group, LATENCY_PATH) / US_NS,
         ledger_rules_p95_ns(group, LATENCY_FAR) / US_NS);
-    fault->value_billionths = (int64_t)p95_ns;
-    fault->limit_billionths = (int64_t)rule->limit_value;
+    draft->finding.value_billionths = (int64_t)p95_ns;
 }
 
 /* false: the function meets the rule, or another row of it reports. */
@@ -755,26 +743,23 @@ report_rule(struct admin_state *state, const struct usage_row *row,
     if (!begin_draft(&draft, state, row) || !ledger_rules_is_missed(rule, &draft.group)) {
         return false;
     }
-    struct alert_fault fault = { .rule = span_from_text(rule->name),
-        .subject = draft.finding.alert_subject.size > 0 ? draft.finding.alert_subject
-                                                        : draft.finding.subject,
-        .condition = config_condition_name(rule->when),
-        .severity = rule->severity,
-        .for_ns = rule->for_ns,
-        .message = draft.cause.text };
+    /* The alert has the subject that the finding would have without the rule. */
+    const struct reason subject =
+        draft.finding.alert_subject.size > 0 ? draft.alert_subject : draft.subject;
     if (rule->when == CONDITION_LATENCY) {
-        describe_latency(&draft, &fault, rule, period_ns);
+        describe_latency(&draft, rule, period_ns);
         /* The p95 stays high for minutes after the function has returned to a time that the rule allows. */
         draft.finding.has_ended =
             status->state == BASELINE_ENDED &&
             ledger_entry_typical_us(&row->ledger_item->entry) * US_NS <= rule->limit_value;
     } else {
-        describe_success_rate(&draft, &fault, rule, period_ns);
+        describe_success_rate(&draft, rule, period_ns);
     }
     /* Several rules may select one function, and each has its own finding. */
     reason_add(&draft.subject, ":%s", rule->name);
     draft.finding.subject = span_from_text(draft.subject.text);
-    draft.finding.rule = &fault;
+    draft.finding.alert_subject = span_from_text(subject.text);
+    draft.finding.rule = rule;
     if (status->state != BASELINE_USUAL) {
         draft.finding.since = status->baseline->resumed_at;
     }
@@ -808,27 +793,26 @@ find_last_refusal(struct draft *draft, struct admin_state *state, struct span li
 }
 
 void
-ledger_findings_report_sum(struct admin_bridge *admin, struct finding sum)
+ledger_findings_blame_sum(struct admin_bridge *admin, struct finding *sum)
 {
     /* Each search walks all rows, so an outage of many links must not cause one for each. */
     size_t count = 0;
     for (size_t i = 0; i < FINDING_SEVERITY_COUNT; i++) {
-        count += admin->alerts.findings.next.counts[sum.kind][i];
+        count += admin->alerts.findings.next.counts[sum->kind][i];
     }
     struct draft draft;
     const struct ledger_error *error = admin->state != NULL && count < FINDINGS_OF_KIND_MAX
-                                           ? find_last_refusal(&draft, admin->state, sum.link)
+                                           ? find_last_refusal(&draft, admin->state, sum->link)
                                            : NULL;
     if (error != NULL) {
         /* The notes of the function's own finding must stay as they are. */
-        draft.finding.subject = sum.subject;
+        draft.finding.subject = sum->subject;
         blame_error(&draft, error);
-        sum.party = draft.finding.party;
-        sum.party_link = draft.finding.party_link;
-        sum.party_federation = draft.finding.party_federation;
-        sum.origin = draft.finding.origin;
+        sum->party = draft.finding.party;
+        sum->party_link = draft.finding.party_link;
+        sum->party_federation = draft.finding.party_federation;
+        sum->origin = draft.finding.origin;
     }
-    findings_report(admin, &sum);
 }
 
 /* ---- Rounds ---- */
@@ -872,11 +856,8 @@ report_unused_rules(struct admin_bridge *admin, const struct named *named)
     for (size_t i = 0; config != NULL && config->enabled && i < config->rule_count; i++) {
         const struct config_alert *rule = &config->rules[i];
         if (rule->function_count > 0 && !named->has_selected[i]) {
-            struct reason cause;
-            reason_set(
-                &cause, "alert rule %s selects no function that has been called", rule->name);
-            findings_report(admin, &(struct finding){ FINDING_RULE_UNUSED,
-                                       span_from_text(rule->name), .cause = cause.text });
+            findings_say(admin, FINDING_OF(FINDING_RULE_UNUSED, span_from_text(rule->name)),
+                "alert rule %s selects no function that has been called", rule->name);
         }
     }
 }

@@ -14,9 +14,6 @@
 
 #define DAY_SECONDS 86400u
 
-#define EACH(item_, first_)                                                                        \
-    for (const struct finding_item *item_ = (first_); (item_) != NULL; (item_) = (item_)->next)
-
 static bool
 is(const char *name, const char *other)
 {
@@ -59,7 +56,7 @@ explains(const struct finding_item *finding, const struct finding_item *lead)
 static const struct finding_item *
 find_cause(const struct finding_item *findings, const struct finding_item *lead)
 {
-    EACH (finding, findings) {
+    EACH_FINDING (finding, findings) {
         bool is_of_all_bridges = finding_row(finding->kind)->impact == FINDING_TRAFFIC_FAILS;
         if ((is_of_all_bridges || is(finding->bridge, lead->bridge)) && explains(finding, lead)) {
             return finding;
@@ -77,7 +74,7 @@ find_refused_function(const struct finding_item *findings, const struct finding_
 {
     bool is_sum = lead->kind == FINDING_FAILURES && find_cause(findings, lead) == lead;
     bool is_aftermath = !is(lead->explained_by, "");
-    EACH (finding, is_sum ? findings : NULL) {
+    EACH_FINDING (finding, is_sum ? findings : NULL) {
         if (finding->kind == FINDING_CALLS_REFUSED && is(finding->link, lead->link) &&
             (is_aftermath ? is(finding->explained_by, lead->explained_by)
                           : finding->has_stopped == lead->has_stopped)) {
@@ -127,7 +124,7 @@ static bool
 has_flow(const struct finding_item *findings, const struct finding_item *lead, const char *flow)
 {
     bool has = is(flow, flow_of(lead));
-    EACH (finding, findings) {
+    EACH_FINDING (finding, findings) {
         has |= is(flow, flow_of(finding)) && weigh(finding) >= FINDING_SEVERITY_WARNING &&
                is_same_event(finding, lead);
     }
@@ -151,7 +148,7 @@ measure(const struct finding_item *findings, const struct finding_item *lead,
     struct extent extent = { .since = lead->since };
     json_t *names = json_object();
     bool has_flows = !is(lead->direction, "") || !is(lead->topic, "");
-    EACH (finding, findings) {
+    EACH_FINDING (finding, findings) {
         if (weigh(finding) >= FINDING_SEVERITY_WARNING &&
             (has_flows ? is_same_event(finding, lead)
                        : is_same_loss_of_cluster(finding, lead) || is_deferral_of(finding, lead))) {
@@ -170,6 +167,13 @@ measure(const struct finding_item *findings, const struct finding_item *lead,
     extent.function_count = max_u64(extent.function_count, json_object_size(names));
     json_decref(names);
     return extent;
+}
+
+static const char *
+effect_of(const struct finding_item *finding, const char *usual)
+{
+    const char *effect = finding_row(finding->kind)->effect;
+    return effect != NULL ? effect : usual;
 }
 
 static void
@@ -208,11 +212,7 @@ add_topics(struct reason *text, const struct finding_item *lead, size_t count)
          * losses and denials with one flag, so its report gets both words.
          */
         reason_add(text, "Publications%s%s %s %s", link[0] == '\0' ? "" : " over link ", link,
-            verbs[lead->is_uncertain][lead->has_stopped],
-            lead->kind == FINDING_TWO_CARRIERS             ? "doubled"
-            : lead->kind == FINDING_TOPICS_STOPPED         ? "stopped"
-            : lead->kind == FINDING_PARTNER_TOPICS_FAILING ? "lost or stopped"
-                                                           : "lost");
+            verbs[lead->is_uncertain][lead->has_stopped], effect_of(lead, "lost"));
     } else if (count == 1) {
         reason_add(text, "Topic %s of %s does not arrive", flow_of(lead), lead->origin);
     } else {
@@ -228,7 +228,7 @@ count_other_bridges(const struct finding_item *findings, const struct finding_it
     for (const struct finding_item *other = lead->also_on; other != NULL; other = other->also_on) {
         count++;
     }
-    EACH (finding, findings) {
+    EACH_FINDING (finding, findings) {
         count += is_same_loss_of_cluster(finding, lead);
     }
     return count;
@@ -239,7 +239,7 @@ static bool
 may_sibling_carry(const struct finding_item *findings, const struct finding_item *lead)
 {
     bool may_carry = false;
-    EACH (finding, findings) {
+    EACH_FINDING (finding, findings) {
         enum finding_kind kind = finding->kind;
         may_carry |= (kind == FINDING_SIBLING_UNREACHABLE && is(finding->bridge, lead->bridge)) ||
                      (kind == FINDING_SIBLINGS_DIFFER && count_other_bridges(findings, lead) == 0);
@@ -255,9 +255,7 @@ add_harm(struct reason *text, const struct finding_item *findings, const struct 
     const char *link = lead->link;
     bool has_failed = weigh(lead) == FINDING_SEVERITY_FAILED;
     size_t other_count = count_other_bridges(findings, lead);
-    /* Calls still pass between the bridge and a server that it cannot dial. */
-    const char *cluster_state =
-        lead->kind == FINDING_SERVER_NOT_DIALED ? "impaired" : "interrupted";
+    const char *cluster_state = effect_of(lead, "interrupted");
     /* A finding about one member says nothing of the others. */
     const char *cluster_part =
         lead->kind == FINDING_CLUSTER_LOST ? "our cluster" : "a member of our cluster";
@@ -378,7 +376,7 @@ static bool
 has_link_fault(const struct finding_item *findings, const struct finding_item *cause)
 {
     bool has = false;
-    EACH (finding, findings) {
+    EACH_FINDING (finding, findings) {
         has |= finding_row(finding->kind)->impairs_link && is(finding->link, cause->link);
     }
     return has;
@@ -412,7 +410,7 @@ add_party(
         reason_add(text, "The fault is in our cluster");
         break;
     case PARTY_PATH:
-        reason_add(text, "The fault is on the path to %s, or at its end", partner);
+        reason_add(text, "The fault is on the path to %s, or at its bridge", partner);
         break;
     case PARTY_PARTNER_BRIDGE:
         reason_add(text, "The fault is at the bridge of %s%s", partner,
@@ -460,7 +458,7 @@ static struct reason
 describe_other_harm(
     const struct finding_item *findings, const struct finding_item *lead, const char *said)
 {
-    EACH (finding, findings) {
+    EACH_FINDING (finding, findings) {
         struct reason text = { "" };
         if (weigh(finding) >= FINDING_SEVERITY_WARNING && flow_of(finding)[0] != '\0' &&
             !finding->has_stopped && is(finding->explained_by, "") &&
@@ -612,7 +610,7 @@ verdict_describe(const struct finding_item *findings, const json_t *messages, st
     const struct finding_item *lead = NULL;
     const struct finding_item *known = NULL;
     size_t count = 0;
-    EACH (finding, findings) {
+    EACH_FINDING (finding, findings) {
         known = known == NULL && weigh(finding) == FINDING_SEVERITY_ACKNOWLEDGED ? finding : known;
         if (weigh(finding) >= FINDING_SEVERITY_WARNING) {
             lead = lead == NULL || leads_before(finding, lead) ? finding : lead;

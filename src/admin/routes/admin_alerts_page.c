@@ -94,7 +94,7 @@ admin_alerts_add_metrics(struct admin_metrics *metrics, const struct admin_alert
         metrics, "mpreg_builtin_alerts_firing", "Alerts of the built-in rules that fire, by rule.");
     for (enum finding_kind kind = 0; kind < FINDING_KIND_COUNT; kind++) {
         const struct finding_row *row = finding_row(kind);
-        if (row->condition != NULL && row->alert == NULL) {
+        if (row->condition != NULL && finding_alert_kind(kind) == kind) {
             admin_metrics_by(metrics, "rule", row->id, count_firing(&alerts->book, true, row->id));
         }
     }

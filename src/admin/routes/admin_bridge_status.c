@@ -122,7 +122,7 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     (void)json_object_set_new(status, "reasons", readiness(admin));
     /* After a round that lacked memory there is no verdict, but the rest is still true. */
     if (!admin->alerts.findings.shown.is_incomplete) {
-        (void)json_object_set_new(status, "verdict", admin_alerts_describe_status(admin, call));
+        (void)json_object_set_new(status, "verdict", findings_describe_status(admin, call));
     }
     (void)json_object_set_new(
         status, "cluster", admin_cluster(bridge_member(admin->bridge), &stats.member, call->now));

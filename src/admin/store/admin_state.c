@@ -309,8 +309,8 @@ admin_state_stop(struct admin_bridge *admin)
     stored_books_destroy(state);
     json_decref(state->gaps);
     json_decref(state->losses);
+    usage_destroy(&state->usage); /* first, since its rows point to the uses */
     function_uses_destroy(&state->uses);
-    usage_destroy(&state->usage);
     requirements_destroy(&state->requirements);
     audit_destroy(&state->audit);
     json_decref(state->disabled_links);

@@ -10,15 +10,25 @@ stored_losses_restore(struct admin_state *state, const json_t *settings)
     state->losses = json_deep_copy(json_object_get(settings, "stream_losses"));
 }
 
+static json_t *
+encode(struct stored_loss loss)
+{
+    return json_pack("{s:o,s:o,s:o,s:I}", "link", admin_text(loss.link), "cause",
+        admin_string(loss.cause), "count", admin_u64(loss.count), "at_ms", (json_int_t)loss.at_ms);
+}
+
 void
 stored_losses_add(struct admin_state *state, struct state_batch *batch, struct span link,
     const char *cause, uint64_t count)
 {
     const struct wall now = admin_now(state->admin).wall;
-    json_t *losses = admin_state_losses(state->admin, now);
-    (void)json_array_append_new(losses,
-        json_pack("{s:o,s:o,s:o,s:I}", "link", admin_text(link), "cause", admin_string(cause),
-            "count", admin_u64(count), "at_ms", (json_int_t)stored_time(now)));
+    json_t *losses = json_array();
+    struct stored_loss loss;
+    for (size_t cursor = 0; admin_state_next_loss(state->admin, now, &cursor, &loss);) {
+        (void)json_array_append_new(losses, encode(loss));
+    }
+    (void)json_array_append_new(
+        losses, encode((struct stored_loss){ link, cause, count, stored_time(now) }));
     json_decref(state->losses);
     state->losses = losses;
     stored_put(batch, STATE_PUT_SETTING, "stream_losses", json_incref(losses));

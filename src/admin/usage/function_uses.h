@@ -29,7 +29,7 @@ struct function_use {
     uint64_t calls;           /* of its last run; 0: only a sibling has carried it */
     struct wall run_began_at; /* .ns 0: before this process */
     uint32_t session; /* of its last call, or else of its link; SESSION_NONE: the link is gone */
-    struct usage_row *row; /* of its last call, or NULL; valid until usage_turn() */
+    struct usage_row *row; /* of its last call, or NULL */
     bool is_in_run;        /* false: the next call restarts `calls`, unless its row is restored */
     /* For the reader. */
     int64_t usual_at_ms; /* the time of the loss that is_usual is about */

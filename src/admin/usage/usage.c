@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "admin/usage/function_uses.h"
 #include "admin/views/admin_topics.h"
 #include "base/minmax.h"
 #include "base/pack.h"
@@ -83,6 +84,9 @@ row_size(const struct usage_key *key)
 static void
 free_row(struct usage *usage, struct usage_row *row)
 {
+    if (row->use != NULL && row->use->row == row) {
+        row->use->row = NULL;
+    }
     while (row != NULL && row->child_count == 0) {
         struct usage_row *parent = row->parent;
         size_t size = row_size(&row->key);

@@ -55,17 +55,19 @@ admin_state_add_earlier_books(
     }
 }
 
-json_t *
-admin_state_losses(const struct admin_bridge *admin, struct wall now)
+bool
+admin_state_next_loss(
+    const struct admin_bridge *admin, struct wall now, size_t *cursor, struct stored_loss *loss)
 {
     const json_t *all = admin->state == NULL ? NULL : admin->state->losses;
-    json_t *recent = json_array();
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        json_t *loss = json_array_get(all, i);
-        if (json_integer_value(json_object_get(loss, "at_ms")) >
-            stored_time(now) - (json_int_t)(ADMIN_TOPICS_LOSS_NS / MS_NS)) {
-            (void)json_array_append(recent, loss);
+    while (*cursor < json_array_size(all)) {
+        const json_t *item = json_array_get(all, (*cursor)++);
+        *loss = (struct stored_loss){ admin_get_span(item, "link"), admin_get_text(item, "cause"),
+            (uint64_t)json_integer_value(json_object_get(item, "count")),
+            json_integer_value(json_object_get(item, "at_ms")) };
+        if (loss->at_ms > stored_time(now) - (int64_t)(ADMIN_TOPICS_LOSS_NS / MS_NS)) {
+            return true;
         }
     }
-    return recent;
+    return false;
 }

@@ -43,7 +43,16 @@ uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
 void admin_state_add_earlier_books(
     const struct admin_bridge *admin, struct span link, struct span rule, struct stream_books *sum);
 
-/* The recent losses of publications whose process or link is gone: a new array of {link, cause, count}. */
-json_t *admin_state_losses(const struct admin_bridge *admin, struct wall now);
+/* A loss of publications that no running counter has, since its process or link is gone. The texts are borrowed. */
+struct stored_loss {
+    struct span link;
+    const char *cause;
+    uint64_t count;
+    int64_t at_ms;
+};
+
+/* Visit the recent ones. *cursor starts as 0. false: there are no more. */
+bool admin_state_next_loss(
+    const struct admin_bridge *admin, struct wall now, size_t *cursor, struct stored_loss *loss);
 
 #endif

@@ -198,20 +198,3 @@ conn_cause_of_text(const char *text)
     }
     return text[0] == '\0' ? CONN_CAUSE_NONE : CONN_CAUSE_OTHER;
 }
-
-struct reason
-link_remedy_of_seed(const char *error)
-{
-    static const char label[] = "cluster_id mismatch. Local: ";
-    const char *found = strstr(error, label);
-    struct reason remedy;
-    if (found != NULL) {
-        const char *id = found + strlen(label);
-        reason_set(&remedy, "set cluster.cluster_id to %.*s, and restart the bridge",
-            (int)strcspn(id, ","), id);
-    } else {
-        const char *usual = link_remedy(conn_cause_of_text(error));
-        reason_set(&remedy, "%s", usual != NULL ? usual : "");
-    }
-    return remedy;
-}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link_remedy.h - what to do about a link that is down or a seed that refuses, for doctor, links and the web page. */
+/* link_remedy.h - what to do about a link that is down, for doctor, links and the web page. */
 #ifndef HOST_LINK_LINK_REMEDY_H
 #define HOST_LINK_LINK_REMEDY_H
 
@@ -18,10 +18,7 @@ bool conn_cause_is_distrust(enum conn_cause cause);
 /* Whether that is because a certificate has expired, is not valid yet, or is revoked. */
 bool conn_cause_is_invalid_certificate(enum conn_cause cause);
 
-/* Only for errors that come without a code, such as those of seeds. */
+/* Only for the errors of a bridge of 0.8.0, which come without a code. */
 enum conn_cause conn_cause_of_text(const char *text);
-
-/* The advice for a seed's error; empty without one. A seed of another cluster names its id. */
-struct reason link_remedy_of_seed(const char *error);
 
 #endif

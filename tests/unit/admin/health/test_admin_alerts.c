@@ -144,13 +144,13 @@ TEST_LOOP(traffic_is_interrupted_from_the_time_when_no_sibling_carries_it, 0, 2)
     json_decref(after);
 }
 
-/* One link takes two visits, so this leaves the round open between its findings and its rules. */
+/* The only link uses up the slice, so the round stays open. */
 static void
 open_round(void)
 {
     rig_pass(rig, ADMIN_ALERTS_ROUND_NS);
     admin_alerts_run_slice(&admin_us, rig->now, 1);
-    ck_assert_int_eq(admin_us.alerts.stage, ALERT_STAGE_RULES);
+    ck_assert(admin_us.alerts.is_round_open);
 }
 
 static bool
@@ -185,7 +185,7 @@ TEST(readers_get_the_last_result_while_a_round_is_open)
     expect_state("firing", "Link eu is down");
     rig_pass(rig, ADMIN_ALERTS_SLICE_PAUSE_NS);
     admin_alerts_notice(&admin_us, rig->now);
-    ck_assert_int_eq(admin_us.alerts.stage, ALERT_STAGE_IDLE);
+    ck_assert(!admin_us.alerts.is_round_open);
     ck_assert_uint_eq(admin_us.alerts.due.ns, began_at.ns + ADMIN_ALERTS_ROUND_NS);
     expect_state("firing", "Link eu is down");
     ck_assert_uint_eq(told_count, 1);
@@ -430,7 +430,7 @@ TEST(an_old_outage_does_not_inherit_the_symptom_of_a_short_one)
     const struct finding symptom = ON_LINK(FINDING_FUNCTION_FAILING, "eu");
     (void)symptom_alerts(&old, NO_SYMPTOM, 1);
     (void)symptom_alerts(&old, NO_SYMPTOM, 3600);
-    findings_begin_round(findings, findings->now);
+    findings_begin_round(&admin_us, findings->now);
     findings_report(&admin_us, &old);
     findings_report(&admin_us, &cluster_lost);
     findings_end_round(&admin_us);
@@ -478,9 +478,9 @@ TEST(a_rule_that_holds_for_a_while_does_not_delay_the_built_in_alert)
     (void)symptom_alerts(NULL, refused, 1);
     (void)symptom_alerts(&ON_LINK(FINDING_FAILURES, "eu"), refused, 280);
     (void)symptom_alerts(&ON_LINK(FINDING_FAILURES, "eu"), refused, 60);
-    ck_assert_ptr_null(findings_find_firing(&admin_us, &refused));
+    ck_assert_ptr_null(findings_standing_of(&admin_us, &refused).firing);
     (void)symptom_alerts(NULL, refused, 1);
-    ck_assert_ptr_nonnull(findings_find_firing(&admin_us, &refused));
+    ck_assert_ptr_nonnull(findings_standing_of(&admin_us, &refused).firing);
 }
 
 TEST(a_rule_that_holds_for_a_while_does_not_delay_the_own_alerts_of_a_group)
@@ -496,7 +496,7 @@ TEST(a_rule_that_holds_for_a_while_does_not_delay_the_own_alerts_of_a_group)
         struct findings *findings = &admin_us.alerts.findings;
         struct now now = findings->now;
         now.mono = instant_after(now.mono, SEC_NS);
-        findings_begin_round(findings, now);
+        findings_begin_round(&admin_us, now);
         if (second % 100 == 50) {
             findings_report(&admin_us, &ON_LINK(FINDING_FAILURES, "eu"));
         }
@@ -505,8 +505,8 @@ TEST(a_rule_that_holds_for_a_while_does_not_delay_the_own_alerts_of_a_group)
         findings_end_round(&admin_us);
         alert_book_end_round(&admin_us.alerts.book, now);
     }
-    ck_assert(findings_find_firing(&admin_us, &refused[0])->is_summary);
-    ck_assert_ptr_nonnull(findings_find_own_firing(&admin_us, &refused[0]));
+    ck_assert(findings_standing_of(&admin_us, &refused[0]).firing->is_summary);
+    ck_assert_ptr_nonnull(findings_standing_of(&admin_us, &refused[0]).own);
 }
 
 TEST(calls_have_recovered_only_after_a_success_and_ten_quiet_seconds)
@@ -844,7 +844,7 @@ TEST(a_fault_of_a_server_that_gets_worse_has_a_firing_alert_throughout)
     (void)symptom_alerts(&mild, NO_SYMPTOM, 60);
     for (int second = 0; second < 35; second++) {
         (void)symptom_alerts(&grave, NO_SYMPTOM, 1);
-        ck_assert_int_eq(findings_find_firing(&admin_us, &mild) != NULL, second < 30);
-        ck_assert_int_eq(findings_find_firing(&admin_us, &grave) != NULL, second >= 30);
+        ck_assert_int_eq(findings_standing_of(&admin_us, &mild).firing != NULL, second < 30);
+        ck_assert_int_eq(findings_standing_of(&admin_us, &grave).firing != NULL, second >= 30);
     }
 }

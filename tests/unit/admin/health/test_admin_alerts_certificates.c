@@ -20,7 +20,7 @@ TEST(an_expired_shared_certificate_is_not_blamed_for_a_link_with_its_own)
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     admin_us.admin.source.list_expiries = list_expired_shared_certificate;
     judge();
-    findings_begin_round(&admin_us.alerts.findings, rig->now);
+    findings_begin_round(&admin_us, rig->now);
     ck_assert(findings_has_expired_certificate(&admin_us.alerts.findings, SPAN("eu")));
     ck_assert(!findings_has_expired_certificate(&admin_us.alerts.findings, SPAN("ap")));
 }
@@ -75,7 +75,7 @@ TEST_LOOP(our_expired_authority_counts_as_our_expired_certificate, 0, 2)
     admin_us.admin.source.list_expiries = list_expiry;
     expiry = (struct tls_expiry){ TLS_ITEM_AUTHORITY, .of_authority_file = _i == 1, .end = { 1 } };
     judge();
-    findings_begin_round(&admin_us.alerts.findings, rig->now);
+    findings_begin_round(&admin_us, rig->now);
     ck_assert(findings_has_expired_certificate(&admin_us.alerts.findings, SPAN("eu")) == (_i == 0));
 }
 
@@ -128,15 +128,47 @@ TEST(a_certificate_is_told_of_before_it_ends)
     expect_state("firing", "CN=ca expires at ");
 }
 
-TEST_LOOP(an_overdue_renewal_says_whether_the_certificate_has_expired, 0, 2)
+/* Row 0 has 30 days left, row 1 some seconds, and row 2 has expired. */
+TEST_LOOP(an_overdue_renewal_follows_from_a_certificate_in_its_last_days, 0, 3)
 {
+    static const int64_t left_s[] = { 30 * 86400, 100, -100 };
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     join_both();
     admin_us.admin.source.list_expiries = list_expiry;
     expiry = (struct tls_expiry){ .kind = TLS_ITEM_CERTIFICATE, .name = "CN=us-1" };
-    expiry.end.ns = rig->now.wall.ns + (_i == 0 ? 100 : -100) * (int64_t)SEC_NS;
+    expiry.end.ns = rig->now.wall.ns + left_s[_i] * (int64_t)SEC_NS;
     judge();
-    expect_state("firing", _i == 0 ? "in use and expires at " : "in use and expired at ");
+    uint32_t count = 0;
+    FINDINGS_EACH (item, &admin_us.alerts.findings) {
+        if (item->kind == FINDING_RENEWAL_OVERDUE) {
+            ck_assert_str_eq(item->explained_by, _i == 0 ? "" : "certificate-expiring");
+            count++;
+        }
+    }
+    ck_assert_uint_eq(count, 1);
+    expect_state(_i == 0 ? "firing" : "(none)", "");
+}
+
+/* Row 0: the link is silenced. Row 1: the end is further off than the list of findings looks. */
+TEST_LOOP(a_rule_alerts_for_a_certificate_without_an_open_finding, 0, 2)
+{
+    constexpr uint64_t day_ns = 86400 * SEC_NS;
+    begin(CONDITION_CERTIFICATE, 90 * day_ns, LINK_WINDOW_5_MINUTES);
+    join_both();
+    admin_us.admin.source.list_expiries = list_expiry;
+    expiry = (struct tls_expiry){
+        .link = "eu", .of_peer = true, .end = wall_after(rig->now.wall, (_i == 0 ? 1 : 60) * day_ns)
+    };
+    const struct silence silence = { .id = "a",
+        .kind = "partner",
+        .name = SPAN("eu"),
+        .until_ms = rig->now.wall.ns / (int64_t)MS_NS + 60000 };
+    ck_assert(_i == 1 || admin_silences_insert(&admin_us.alerts.silences, &silence));
+    judge();
+    expect_state("firing", "");
+    FINDINGS_EACH (item, &admin_us.alerts.findings) {
+        ck_assert_int_lt(item->severity, FINDING_SEVERITY_WARNING);
+    }
 }
 
 TEST(the_acknowledgement_of_a_rules_alert_reaches_its_finding)

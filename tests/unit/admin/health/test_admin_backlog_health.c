@@ -18,7 +18,7 @@ run(uint32_t seconds)
 {
     for (uint32_t i = 0; i < seconds; i++) {
         pass(SEC_NS);
-        findings_begin_round(&admin.alerts.findings, rig.now);
+        findings_begin_round(&admin, rig.now);
         findings_check_topics(&admin, rig.now);
         findings_end_round(&admin);
     }

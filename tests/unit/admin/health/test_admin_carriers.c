@@ -19,7 +19,7 @@ finds_two_carriers(void)
 {
     bool is_found = false;
     pass(SEC_NS);
-    findings_begin_round(&admin.alerts.findings, rig.now);
+    findings_begin_round(&admin, rig.now);
     findings_check_cluster(&admin);
     for (size_t i = 0; i < json_array_size(findings_in(&admin.alerts.findings.notes.open)); i++) {
         const json_t *finding = json_array_get(findings_in(&admin.alerts.findings.notes.open), i);

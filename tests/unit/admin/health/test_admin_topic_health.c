@@ -37,7 +37,7 @@ expect_party(const char *id, const char *party)
 {
     uint32_t count = 0;
     const char *found = "";
-    findings_begin_round(&admin.alerts.findings, rig.now);
+    findings_begin_round(&admin, rig.now);
     findings_check_topics(&admin, rig.now);
     for (size_t i = 0; i < json_array_size(findings_in(&admin.alerts.findings.notes.open)); i++) {
         const json_t *finding = json_array_get(findings_in(&admin.alerts.findings.notes.open), i);
@@ -103,7 +103,7 @@ TEST(a_gap_is_dated_by_its_beginning_and_not_by_its_discovery)
     const struct wall from = { rig.now.wall.ns - (int64_t)(4 * SEC_NS) };
     gap_list_report(us(), bridge_link(us(), TO_EU),
         (struct stream_gap){ .from = from, .until = rig.now.wall, .cause = GAP_MEMBER_APART });
-    findings_begin_round(&admin.alerts.findings, rig.now);
+    findings_begin_round(&admin, rig.now);
     findings_check_topics(&admin, rig.now);
     const json_t *list = findings_in(&admin.alerts.findings.notes.open);
     const char *since = "";
@@ -128,7 +128,7 @@ TEST(a_gap_has_not_stopped_before_its_end_and_only_warns_meanwhile)
     gap_list_report(us(), bridge_link(us(), TO_EU),
         (struct stream_gap){ .from = rig.now.wall, .until = until, .cause = GAP_MEMBER_DOWN });
     for (int second = 0; second < 35; second++) {
-        findings_begin_round(&admin.alerts.findings, rig.now);
+        findings_begin_round(&admin, rig.now);
         findings_check_topics(&admin, rig.now);
         const json_t *finding = json_array_get(findings_in(&admin.alerts.findings.notes.open), 0);
         ck_assert_str_eq(admin_get_text(finding, "id"), "publications-lost");
@@ -170,7 +170,7 @@ party_after(uint64_t pause_ns)
 {
     const char *party = "";
     pass(pause_ns);
-    findings_begin_round(&admin.alerts.findings, rig.now);
+    findings_begin_round(&admin, rig.now);
     findings_check_topics(&admin, rig.now);
     findings_end_round(&admin);
     const json_t *list = findings_list(&admin.alerts.findings);
@@ -210,7 +210,7 @@ TEST_LOOP(the_losses_of_an_outage_keep_its_party_after_the_repair, 0, 2)
     const struct link_outage outage = { PARTY_BRIDGE, rig.now.mono, .until = rig.now.mono };
     pass(_i == 0 ? SEC_NS : 60 * SEC_NS);
     lose(TOPIC_UNCERTAIN);
-    findings_begin_round(&admin.alerts.findings, rig.now);
+    findings_begin_round(&admin, rig.now);
     *NOTE(&admin.alerts.findings, link_outage, SPAN("eu")) = outage;
     findings_end_round(&admin);
     ck_assert_str_eq(party_after(0), _i == 0 ? "bridge" : "path");
@@ -435,7 +435,7 @@ TEST_LOOP(a_missing_subscriber_explains_no_earlier_loss_of_the_partner, 0, 2)
         rig_far_interest(&rig, far[TO_EU],
             (struct link_interest){ .exports = true, .export_fails = _i == 0 || second > 20 });
         pass(SEC_NS);
-        findings_begin_round(&admin.alerts.findings, rig.now);
+        findings_begin_round(&admin, rig.now);
         NOTE(&admin.alerts.findings, link_notes, SPAN("eu"))->has_unread_topic = second >= 15;
         findings_check_topics(&admin, rig.now);
         findings_end_round(&admin);

@@ -40,7 +40,7 @@ miss_member(uint32_t seconds, bool is_deferred)
         }
         member->rounds.rounds_behind = is_deferred ? 10 : 0;
         member->rounds.is_covered = is_deferred;
-        findings_begin_round(&admin.alerts.findings, rig.now);
+        findings_begin_round(&admin, rig.now);
         findings_check_cluster(&admin);
         findings_recall_member(&admin.alerts.findings, MISSED);
         findings_end_round(&admin);

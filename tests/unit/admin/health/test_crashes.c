@@ -16,7 +16,7 @@ crashing_sibling(const char *name)
 static bool
 finds_crashes(const struct crashes *own)
 {
-    findings_begin_round(&admin.alerts.findings, rig.now);
+    findings_begin_round(&admin, rig.now);
     crashes_check(&admin, own);
     findings_end_round(&admin);
     return find_finding("bridge-crashing") != NULL;

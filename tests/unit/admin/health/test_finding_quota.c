@@ -21,7 +21,7 @@ open_breakers(struct admin_bridge *admin, const char *provider, size_t function_
         const struct finding finding = { FINDING_BREAKERS_OPEN, span_from_text(subject.text),
             .link = SPAN("eu"), .cause = "why",
             .function = { .name = span_from_text(functions[i]), .direction = "import" } };
-        named += findings_may_name(admin, &finding);
+        named += findings_may_name(admin, &finding, &(struct finding_standing){});
     }
     return named;
 }
@@ -41,13 +41,12 @@ TEST_LOOP(a_function_with_two_failing_providers_counts_once, 0, COUNT_OF(cases))
     static struct admin_bridge admin;
     admin = (struct admin_bridge){ .bridge = us(), .name = SPAN("us-1"), .federation = SPAN("us") };
     admin.alerts.config = &no_alerts;
-    findings_begin_round(&admin.alerts.findings, rig.now);
+    findings_begin_round(&admin, rig.now);
     ck_assert_uint_eq(open_breakers(&admin, "eu-1", cases[_i].functions), cases[_i].named);
     ck_assert_uint_eq(open_breakers(&admin, "eu-2", cases[_i].functions), cases[_i].named);
-    findings_report_unnamed(&admin);
-    ck_assert_str_eq(
-        admin_get_text(json_array_get(findings_in(&admin.alerts.findings.notes.open), 0), "cause"),
-        cases[_i].rest);
     findings_end_round(&admin);
+    ck_assert_str_eq(
+        admin_get_text(json_array_get(findings_list(&admin.alerts.findings), 0), "cause"),
+        cases[_i].rest);
     findings_destroy(&admin.alerts.findings);
 }

@@ -147,11 +147,8 @@ TEST(a_function_that_went_with_a_drain_is_not_called_withdrawn)
     cut(AP, HUB);
     command(HUB, UPSTREAM, LINK_VERB_ENABLE);
     judge_for(5);
-    json_t *own = json_pack("{s:O}", "findings", findings_list(&admin.alerts.findings));
-    const char *cause = admin_get_text(
-        findings_find_at_sibling(own, FINDING_FUNCTION_LOST, SPAN("ap:import:a.f")), "cause");
+    const char *cause = admin_get_text(find_finding_of("function-lost", "ap:import:a.f"), "cause");
     ck_assert_msg(strstr(cause, "went with a connection") != NULL, "got %s", cause);
-    json_decref(own);
 }
 
 TEST(a_drain_is_not_blamed_for_an_earlier_loss)

@@ -214,8 +214,7 @@ TEST(the_stored_conditions_of_release_0_7_open_whole)
     flow_table_restore(&admin.state->flows, stored, rig.now);
     json_t *saved = flow_conditions_save(&admin.state->flows, rig.now.mono);
     ck_assert(json_equal(saved, json_object_get(stored, "conditions")));
-    ck_assert(flow_conditions_has(
-        &(struct flow_round){ .table = &admin.state->flows }, FLOW_CUT_OFF, SPAN("ap")));
+    ck_assert(flow_conditions_has(&admin, FLOW_CUT_OFF, SPAN("ap")));
     json_decref(saved);
     json_decref(stored);
 }
@@ -796,7 +795,7 @@ TEST(a_silent_hub_is_not_taken_for_a_broken_link_behind_it)
     use_function("a.f");
     rib_mark_unreachable(us()->rib, TO_HUB, true);
     run_round();
-    expect_verdict("on the path to hub, or at its end");
+    expect_verdict("on the path to hub, or at its bridge");
 }
 
 /* A bridge that is frozen looks the same from here. */

@@ -397,7 +397,7 @@ TEST_LOOP(a_deferral_covers_no_member_that_the_working_sibling_misses_too, 0, 3)
     struct member *member = bridge_member(admin.bridge);
     member->rounds.rounds_behind = 10;
     member->rounds.is_covered = true;
-    findings_begin_round(&admin.alerts.findings, rig.now);
+    findings_begin_round(&admin, rig.now);
     findings_recall_member(&admin.alerts.findings, SPAN("ws://gone:1"));
     findings_end_round(&admin);
     run_round();
@@ -581,10 +581,7 @@ TEST(an_import_that_went_with_its_link_is_not_called_withdrawn)
     ck_assert_int_eq(
         bridge_link_command(admin.bridge, UPSTREAM, LINK_VERB_ENABLE), LINK_VERB_TAKEN);
     watch(5);
-    json_t *own = json_pack("{s:O}", "findings", findings_list(&admin.alerts.findings));
-    const json_t *finding =
-        findings_find_at_sibling(own, FINDING_FUNCTION_LOST, SPAN("ap:import:a.f"));
-    json_decref(own);
+    const json_t *finding = find_finding_of("function-lost", "ap:import:a.f");
     ck_assert_msg(strstr(admin_get_text(finding, "cause"), "went with a connection") != NULL,
         "got %s", admin_get_text(finding, "cause"));
     ck_assert_str_eq(admin_get_text(finding, "party"), "path");
@@ -672,7 +669,7 @@ TEST(acknowledged_losses_share_their_alert_again_after_a_restart)
     }
     watch(15);
     const struct finding shared = { FINDING_FUNCTION_LOST, SPAN("hub"), .cause = "" };
-    const struct alert *alert = findings_find_firing(&admin, &shared);
+    const struct alert *alert = findings_standing_of(&admin, &shared).firing;
     ck_assert_ptr_nonnull(
         alert_book_acknowledge(&admin.alerts.book, span_from_text(alert->id), rig.now.wall));
     watch(2);
@@ -683,5 +680,46 @@ TEST(acknowledged_losses_share_their_alert_again_after_a_restart)
     stored_uses_restore(admin.state, stored, rig.now);
     json_decref(stored);
     watch(20);
-    ck_assert_ptr_nonnull(findings_find_firing(&admin, &shared));
+    ck_assert_ptr_nonnull(findings_standing_of(&admin, &shared).firing);
+}
+
+/* `count` imports that were in use, and that nobody offers. */
+static void
+miss_functions(uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        struct reason name;
+        reason_set(&name, "a.f%u", i);
+        const struct span function = span_from_text(name.text);
+        struct function_use *use = function_uses_ensure(&admin.state->uses,
+            &(struct function_names){ POLICY_IMPORT, SPAN("hub"), function, function, SPAN_NONE });
+        use->calls = 1;
+        use_clock_note_call(&use->clock, 0, rig.now.wall);
+    }
+}
+
+/* Returns the number of its slices. */
+static uint32_t
+run_sliced_round(void)
+{
+    uint32_t slices = 0;
+    wait_seconds(1);
+    do {
+        admin_alerts_run_slice(&admin, rig.now, ADMIN_ALERTS_SLICE_LINKS);
+        slices++;
+    } while (admin.alerts.is_round_open);
+    return slices;
+}
+
+TEST(many_lost_functions_are_checked_in_slices_and_counted_once)
+{
+    open_flows();
+    admin.admin.source.stats = count_nothing;
+    admin.alerts.judge_state = judge_flows;
+    miss_functions(5000);
+    for (int round = 0; round < 12; round++) {
+        ck_assert_uint_eq(run_sliced_round(), 3);
+    }
+    ck_assert_uint_eq(finding_decode(find_finding_of("function-lost", "hub")).function_count, 5000);
+    ck_assert(fires("function-lost"));
 }

@@ -288,6 +288,34 @@ TEST(the_verdict_keeps_its_start_when_this_bridge_sees_the_repair_before_its_sib
         "(3 min). The link is fine; the fault is in the cluster of a partner: it fails");
 }
 
+static struct finding_item
+find_failing(void)
+{
+    admin_alerts_run_round(&admin_us, now);
+    FINDINGS_EACH (item, &admin_us.alerts.findings) {
+        if (item->kind == FINDING_FUNCTION_FAILING) {
+            return *item;
+        }
+    }
+    return finding_decode(NULL);
+}
+
+TEST(a_fault_that_has_stopped_is_not_dated_from_an_earlier_one)
+{
+    call_each(1, 200, NULL);
+    call_each(1, 30, DATABASE_DOWN);
+    call_each(1, 100, NULL);
+    const struct wall repaired_at = now.wall;
+    call_each(1, 30, DATABASE_DOWN);
+    const struct finding_item failing = find_failing();
+    ck_assert(failing.kind == FINDING_FUNCTION_FAILING && !failing.has_stopped);
+    ck_assert_int_ge(failing.since.ns, repaired_at.ns - (int64_t)SEC_NS);
+    call_each(1, 60, NULL);
+    const struct finding_item stopped = find_failing();
+    ck_assert(stopped.has_stopped);
+    ck_assert_int_eq(stopped.since.ns, failing.since.ns);
+}
+
 TEST(the_verdict_has_the_last_message_of_a_sibling)
 {
     call_each(60, 10, NULL);

@@ -119,18 +119,8 @@ TEST(no_reason_needs_no_advice)
     ck_assert_ptr_null(link_remedy(conn_cause_of_text("")));
 }
 
-TEST(a_seed_of_another_cluster_names_the_right_id)
-{
-    const struct reason remedy =
-        link_remedy_of_seed("Connection rejected: cluster_id mismatch. Local: us, Remote: xx.");
-    ck_assert_ptr_nonnull(strstr(remedy.text, "cluster_id to us,"));
-}
-
 TEST(a_reset_connection_points_at_the_other_side)
 {
-    const struct reason remedy =
-        link_remedy_of_seed("the connection closed: connection reset by peer");
-    ck_assert_ptr_nonnull(strstr(remedy.text, "log of the other side"));
     expect_advice(conn_cause_of_status(UV_ECONNRESET), "log of the other side");
 }
 
