@@ -89,7 +89,7 @@ groups:
           action: mpregctl doctor names the function; ask whoever runs it
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregRenewalOverdue
-        expr: mpreg_findings{id="renewal-overdue", explained_by!="silence"} > 0
+        expr: mpreg_findings{id="renewal-overdue", explained_by=""} > 0
         labels: {severity: warning}
         annotations:
           summary: The certificate of {{ $labels.instance }} has not been renewed
@@ -104,13 +104,14 @@ groups:
           action: mpregctl doctor names the function and the cause; if it is meant to be gone, retire it with mpregctl silence --function NAME --for 2h
           runbook: docs/runbook/symptoms.md#a-function-is-not-found
       - alert: MpregBreakersOpen
-        # The range must not reach back before a silence. The series of a whole link can be silenced for one function only.
+        # While its function fails, the breaker is explained, and the function has the alert.
+        # The range must not reach back before that, or before a silence. The series of a whole link can be explained for one function only.
         expr: >-
-          label_replace(max_over_time(mpreg_findings{id="breakers-open", explained_by=""}[1m]) > 0
-          unless ignoring (explained_by) (mpreg_findings{id="breakers-open", explained_by="silence"}
-          unless ignoring (explained_by) mpreg_findings{id="breakers-open", explained_by=""}), "port", "$1", "link", "(.*)")
+          label_replace(max without (subject) (max_over_time(mpreg_findings{id="breakers-open", explained_by=""}[1m]) > 0
+          unless ignoring (explained_by) (mpreg_findings{id="breakers-open", explained_by!=""}
+          unless ignoring (explained_by) mpreg_findings{id="breakers-open", explained_by=""})), "port", "$1", "link", "(.*)")
         for: 2m
-        labels: {severity: error}
+        labels: {severity: warning}
         annotations:
           summary: A provider keeps failing, so calls over link {{ $labels.link }} of {{ $labels.instance }} prefer any other
           action: mpregctl usage shows the failing functions, and the log the provider (breaker.opened)
@@ -127,15 +128,12 @@ groups:
           runbook: docs/runbook/symptoms.md#calls-are-slow
       - alert: MpregFunctionDown
         # The bridge has waited a minute before it says "all_calls".
-        # It does not begin while the function's breaker, or the overload that refuses its calls, has an alert.
+        # It does not begin while the overload that refuses its calls has an alert.
         # Once it fires, it stays with the finding. Otherwise a partial recovery would resolve it, and notify under another name.
         expr: >-
           max without (id) ((mpreg_findings{id=~"function-failing|calls-refused", explained_by=""} > 0)
           * on (job, instance, id, subject) group_left (function) mpreg_finding_info)
           and on (job, instance, subject) (mpreg_finding_info{harm="all_calls"}
-          unless on (job, instance, id, subject) (mpreg_findings * on (job, instance, id, subject) group_left (function) mpreg_finding_info
-          and on (job, instance, link, function) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}
-          * on (job, instance, id, subject) group_left (function) mpreg_finding_info))
           unless on (job, instance, id, subject) (mpreg_findings{id="calls-refused"}
           and on (job, instance, link) ALERTS{alertname="MpregLinkOverloaded", alertstate="firing"})
           or ALERTS{alertname="MpregFunctionDown", alertstate="firing"})
@@ -145,30 +143,27 @@ groups:
           action: mpregctl doctor names the error and whose fault it is, or says that it has stopped; the alert ends about 5 minutes later
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregCallsNotDelivered
-        # The alert of a function that is down, or of its breaker, stands for that function.
+        # As MpregFunctionFails, but one alert for each link.
         expr: >-
           label_replace(max without (subject) (mpreg_findings{id="calls-refused", explained_by=""} > 0
-          unless on (job, instance, subject) ALERTS{alertname="MpregFunctionDown", alertstate="firing"}
-          unless on (job, instance, id, subject) (mpreg_findings * on (job, instance, id, subject) group_left (function) mpreg_finding_info
-          and on (job, instance, link, function) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}
-          * on (job, instance, id, subject) group_left (function) mpreg_finding_info))),
+          and (mpreg_findings{id="calls-refused"} offset 5m unless on (job, instance, id, subject) mpreg_finding_info{harm="stopped"}
+          or mpreg_findings{id="calls-refused"} and on (job, instance, link) ALERTS{alertname="MpregCallsNotDelivered"})
+          unless on (job, instance, subject) ALERTS{alertname="MpregFunctionDown", alertstate="firing"}),
           "port", "$1", "link", "(.*)")
           unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregProbeFails", alertstate="firing"}
-        for: 5m
         labels: {severity: warning}
         annotations:
           summary: More calls than usual of a function over link {{ $labels.link }} of {{ $labels.instance }} are refused or time out
           action: mpregctl events --kind call names the errors
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregFunctionFails
+        # A finding outlasts its failures by 5 minutes, so `for` would fire after a repair. It begins only while calls still fail.
         expr: >-
           mpreg_findings{id="function-failing", explained_by=""} > 0
+          and (mpreg_findings{id="function-failing"} offset 5m unless on (job, instance, id, subject) mpreg_finding_info{harm="stopped"}
+          or mpreg_findings{id="function-failing"} and on (job, instance, subject) ALERTS{alertname="MpregFunctionFails"})
           unless on (job, instance, subject) ALERTS{alertname="MpregFunctionDown", alertstate="firing"}
-          unless on (job, instance, id, subject) (mpreg_findings * on (job, instance, id, subject) group_left (function) mpreg_finding_info
-          and on (job, instance, link, function) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}
-          * on (job, instance, id, subject) group_left (function) mpreg_finding_info))
           unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregProbeFails", alertstate="firing"}
-        for: 5m
         labels: {severity: warning}
         annotations:
           summary: More calls of {{ $labels.subject }} on {{ $labels.instance }} fail than usual
@@ -337,7 +332,7 @@ groups:
           runbook: docs/runbook/symptoms.md#alerts-or-log-lines-are-lost
       - alert: MpregRequestsFail
         # The window is shorter than the delay, so that a short outage raises nothing after its end.
-        expr: rate(mpreg_requests_failed_total[3m]) / rate(mpreg_requests_total[3m]) > 0.05
+        expr: rate(mpreg_requests_failed_total[2m]) / rate(mpreg_requests_total[2m]) > 0.05
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -360,7 +355,11 @@ groups:
           action: find out what it waited for; if it was only slow, raise hang_time
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregWorkersRestart
-        expr: increase(mpreg_worker_restarts_total[10m]) > 3
+        # The restarts of a worker that is down have that alert, also for as long as they stay in the range.
+        expr: >-
+          increase(mpreg_worker_restarts_total[10m]) > 3
+          unless on (job, instance) last_over_time(ALERTS{alertname="MpregWorkerDown", alertstate="firing"}[10m])
+        for: 3m
         labels: {severity: warning}
         annotations:
           summary: Functions of {{ $labels.instance }} crash

@@ -41,7 +41,7 @@ tests:
       - {series: 'mpreg_worker_processes{instance="us-node", worker="f.py", state="down"}', values: "1x20"}
       - {series: 'mpreg_worker_processes{instance="us-node", worker="g.py", state="draining"}', values: "1x20"}
       - {series: 'mpreg_worker_hangs_total{instance="us-node", worker="f.py"}', values: "0+1x20"}
-      - {series: 'mpreg_worker_restarts_total{instance="us-node"}', values: "0+1x20"}
+      - {series: 'mpreg_worker_restarts_total{instance="eu-node"}', values: "0+1x20"}
       - {series: 'mpreg_isolation_rejects_total{instance="us-node", reason="foreign_cluster"}', values: "0+1x20"}
       - {series: 'mpreg_peer_clock_offset_seconds{instance="us-node", node="ws://10.0.0.2:9101"}', values: "7x20"}
       - {series: 'mpreg_clock_steps_total{instance="us-node"}', values: "0+1x20"}
@@ -188,19 +188,63 @@ tests:
           - {labels: '{alertname="MpregLinkDown", instance="eu-1"}', value: 1}
           - {labels: '{alertname="MpregAbsent"}', value: 1}
 
-  - name: a broken provider raises one alert, with the label port
+  - name: a broken provider beside a working one raises one warning, with the label port
     interval: 1m
     input_series:
-      - {series: 'mpreg_findings{instance="us-1", id="breakers-open", link="eu", subject="eu:import:f"}', values: "1x20"}
-      - {series: 'mpreg_finding_info{instance="us-1", id="breakers-open", subject="eu:import:f", function="f"}', values: "1x20"}
-      - {series: 'mpreg_findings{instance="us-1", id="calls-refused", link="eu", subject="eu:import:f"}', values: "1x20"}
-      - {series: 'mpreg_finding_info{instance="us-1", id="calls-refused", subject="eu:import:f", function="f"}', values: "1x20"}
-      - {series: 'mpreg_findings{instance="us-1", id="function-failing", link="eu", subject="eu:import:f"}', values: "1x20"}
-      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="eu:import:f", function="f"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="breakers-open", link="eu", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="breakers-open", link="eu", subject="eu:f:a"}', values: "1x20"}
     promql_expr_test:
-      - expr: count by (alertname, port) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+      - expr: count by (alertname, port, severity) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
         eval_time: 15m
-        exp_samples: [{labels: '{alertname="MpregBreakersOpen", port="eu"}', value: 1}]
+        exp_samples: [{labels: '{alertname="MpregBreakersOpen", port="eu", severity="warning"}', value: 1}]
+
+  - name: a worker that is dead for 10 minutes pages once, and nothing begins at its repair
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_worker_processes{instance="eu-node", worker="f.py", state="down"}', values: "0 1x9 0x20"}
+      - {series: 'mpreg_worker_restarts_total{instance="eu-node"}', values: "0+6x10 60x20"}
+      - {series: 'mpreg_findings{instance="eu-1", link="us", id="breakers-open", subject="us"}', values: "_ 1 stale"}
+      - {series: 'mpreg_findings{instance="eu-1", link="us", id="breakers-open", subject="us", explained_by="function-failing"}', values: "_x2 1x8 stale"}
+      - {series: 'mpreg_findings{instance="eu-1", link="us", id="function-failing", subject="us:export:f"}', values: "_ 1x14 stale"}
+      - {series: 'mpreg_finding_info{instance="eu-1", id="function-failing", subject="us:export:f", function="f", harm="all_calls"}', values: "_x2 1x8 stale"}
+      - {series: 'mpreg_finding_info{instance="eu-1", id="function-failing", subject="us:export:f", function="f", harm="stopped"}', values: "_x11 1x4 stale"}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (last_over_time(ALERTS{alertname!="MpregAbsent", alertstate="firing"}[31m]))
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="MpregWorkerDown", severity="error"}', value: 1}
+          - {labels: '{alertname="MpregFunctionDown", severity="warning"}', value: 1}
+
+  - name: failures that have stopped begin no alert, and end none
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="short", link="eu", id="function-failing", subject="f"}', values: "1x9"}
+      - {series: 'mpreg_finding_info{instance="short", id="function-failing", subject="f", function="f", harm="stopped"}', values: "_x3 1x6"}
+      - {series: 'mpreg_findings{instance="short", link="eu", id="calls-refused", subject="g"}', values: "1x9"}
+      - {series: 'mpreg_finding_info{instance="short", id="calls-refused", subject="g", function="g", harm="stopped"}', values: "_x3 1x6"}
+      - {series: 'mpreg_findings{instance="long", link="eu", id="function-failing", subject="f"}', values: "1x9"}
+      - {series: 'mpreg_finding_info{instance="long", id="function-failing", subject="f", function="f", harm="stopped"}', values: "_x7 1x2"}
+      - {series: 'mpreg_findings{instance="long", link="eu", id="calls-refused", subject="g"}', values: "1x9"}
+      - {series: 'mpreg_finding_info{instance="long", id="calls-refused", subject="g", function="g", harm="stopped"}', values: "_x7 1x2"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertname!="MpregAbsent"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (alertname, instance) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="MpregFunctionFails", instance="long"}', value: 1}
+          - {labels: '{alertname="MpregCallsNotDelivered", instance="long"}', value: 1}
+
+  - name: a certificate in its last days has one alert
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", id="certificate-expiring", subject="CN=us-1"}', values: "1x5"}
+      - {series: 'mpreg_findings{instance="us-1", id="renewal-overdue", subject="us-1", explained_by="certificate-expiring"}', values: "1x5"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname!="MpregAbsent"})
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="MpregCertificateEnds"}', value: 1}]
 
   - name: a bridge's counter does not repeat its finding
     interval: 1m
@@ -317,14 +361,10 @@ tests:
           - {labels: '{alertname="MpregFunctionDown", function="hang"}', value: 1}
           - {labels: '{alertname="MpregFunctionFails"}', value: 1} # for the function that fails some calls
 
-  - name: a function whose breaker or overloaded link has alerted raises no second alert, and hides no other function
+  - name: a function whose overloaded link has alerted raises no second alert, and hides no other function
     interval: 1m
     input_series:
-      - {series: 'mpreg_findings{instance="us-1", link="eu", id="breakers-open", subject="eu:pay:a"}', values: "1x20"}
-      - {series: 'mpreg_finding_info{instance="us-1", id="breakers-open", subject="eu:pay:a", function="pay"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", link="ap", id="link-overloaded", subject="ap"}', values: "1x20"}
-      - {series: 'mpreg_findings{instance="us-1", link="eu", id="calls-refused", subject="eu:import:pay"}', values: "_x8 1x12"}
-      - {series: 'mpreg_finding_info{instance="us-1", id="calls-refused", subject="eu:import:pay", function="pay", harm="all_calls"}', values: "_x8 1x12"}
       - {series: 'mpreg_findings{instance="us-1", link="eu", id="calls-refused", subject="eu:import:other"}', values: "_x8 1x12"}
       - {series: 'mpreg_finding_info{instance="us-1", id="calls-refused", subject="eu:import:other", function="other", harm="all_calls"}', values: "_x8 1x12"}
       - {series: 'mpreg_findings{instance="us-1", link="ap", id="calls-refused", subject="ap:import:big"}', values: "_x8 1x12"}
@@ -335,32 +375,9 @@ tests:
       - expr: count by (alertname, function) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
         eval_time: 18m
         exp_samples:
-          - {labels: '{alertname="MpregBreakersOpen"}', value: 1}
           - {labels: '{alertname="MpregLinkOverloaded"}', value: 1}
           - {labels: '{alertname="MpregFunctionDown", function="other"}', value: 1}
           - {labels: '{alertname="MpregFunctionDown", function="raises"}', value: 1}
-
-  - name: the breaker of one function hides no partial failure of another, or on another link
-    interval: 1m
-    input_series:
-      - {series: 'mpreg_findings{instance="us-1", link="ap", id="function-failing", subject="ap:import:pay"}', values: "1x20"}
-      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="ap:import:pay", function="pay"}', values: "1x20"}
-      - {series: 'mpreg_findings{instance="us-1", link="eu", id="breakers-open", subject="eu"}', values: "1x20"}
-      - {series: 'mpreg_findings{instance="us-1", link="eu", id="breakers-open", subject="eu:pay:a"}', values: "1x20"}
-      - {series: 'mpreg_finding_info{instance="us-1", id="breakers-open", subject="eu:pay:a", function="pay"}', values: "1x20"}
-      - {series: 'mpreg_findings{instance="us-1", link="eu", id="function-failing", subject="eu:import:pay"}', values: "1x20"}
-      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="eu:import:pay", function="pay"}', values: "1x20"}
-      - {series: 'mpreg_findings{instance="us-1", link="eu", id="function-failing", subject="eu:import:some"}', values: "1x20"}
-      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="eu:import:some", function="some"}', values: "1x20"}
-      - {series: 'mpreg_findings{instance="us-1", link="eu", id="calls-refused", subject="eu:import:slow"}', values: "1x20"}
-      - {series: 'mpreg_finding_info{instance="us-1", id="calls-refused", subject="eu:import:slow", function="slow"}', values: "1x20"}
-    promql_expr_test:
-      - expr: count by (alertname, subject) (ALERTS{alertname!~"MpregAbsent|MpregBreakersOpen", alertstate="firing"})
-        eval_time: 6m
-        exp_samples:
-          - {labels: '{alertname="MpregFunctionFails", subject="eu:import:some"}', value: 1}
-          - {labels: '{alertname="MpregFunctionFails", subject="ap:import:pay"}', value: 1}
-          - {labels: '{alertname="MpregCallsNotDelivered"}', value: 1}
 
   - name: the name of a latency rule is no part of the function's
     interval: 1m
