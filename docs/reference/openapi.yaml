@@ -2081,6 +2081,7 @@ components:
       properties:
         error: {type: string, description: "what is wrong, and what to do"}
         retry: {type: boolean, description: "with status 409: the same request may succeed shortly"}
+        lacks: {type: string, enum: [client_certificate, token_file], description: "with status 403: what the request or the configuration lacks"}
         pages: {type: array, items: {type: string}, description: "for an unknown route: the routes of this program"}
 
     Author:
@@ -2139,6 +2140,7 @@ components:
               type: [string, "null"]
               enum: [qualified, bare, null]
             skipped: {type: array, items: {$ref: "#/components/schemas/Skipped"}, description: up to 256 advertisements that cannot be read}
+            more_skipped: {type: boolean, description: whether `skipped` may leave some out}
             missing_seeds:
               description: seeds that have not answered since the start
               type: array
@@ -2327,6 +2329,7 @@ components:
       type: object
       required: [certificates, far_bridges, ending, refused]
       properties:
+        more: {type: boolean, description: whether `ending` leaves some out}
         certificates:
           description: the contents of the files
           type: array
@@ -3116,6 +3119,7 @@ components:
               proven: {type: boolean, description: whether its certificate has proven it to be a sibling}
               partner: {type: string, description: "its federation, if it is a partner's bridge in our cluster"}
               error: {type: string, description: why it cannot be asked}
+              distrusted: {type: boolean, description: whether that is because one of the two refuses the other's certificate}
         differences:
           description: where the siblings treat a partner differently
           type: array
@@ -3224,6 +3228,7 @@ components:
         more: {type: boolean, description: "without `after`: whether `limit` has left functions out"}
         functions: {type: array, items: {$ref: "#/components/schemas/Function"}, description: those that match}
         skipped: {type: array, items: {$ref: "#/components/schemas/Skipped"}, description: functions that cannot be read}
+        more_skipped: {type: boolean, description: whether `skipped` may leave some out}
         total: {type: integer, description: "without `after`: all that match, also beyond `limit`"}
         next: {type: [string, "null"], description: "with `after`: its value for the next page; null on the last"}
 
@@ -3450,6 +3455,7 @@ components:
                           enum: [taken, standby, open, down, refused, blocked, barred]
                         reason: {type: string, description: the state in words}
         skipped: {type: array, items: {$ref: "#/components/schemas/Skipped"}, description: subscriptions that cannot be read}
+        more_skipped: {type: boolean, description: whether `skipped` may leave some out}
 
     Services:
       description: The service records on the links. Records in transit that an export rule denies are left out.
@@ -3477,6 +3483,7 @@ components:
               result: {type: string, description: "its [result](../concepts/topics.md#what-became-of-a-record)"}
               reason: {type: string, description: that result in words}
         skipped: {type: array, items: {$ref: "#/components/schemas/Skipped"}, description: records that cannot be read}
+        more_skipped: {type: boolean, description: whether `skipped` may leave some out}
 
     Busy:
       description: The busiest functions.
@@ -4676,6 +4683,7 @@ components:
       properties:
         status: {type: string, description: "`ok`: the request was served"}
         timestamp: {type: [number, "null"], description: the time of the answer}
+        more: {type: boolean, description: "only if true: paths, routes or clusters may be left out"}
 
     MonitorHealth:
       description: The health of a cluster or connection.

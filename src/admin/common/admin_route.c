@@ -54,6 +54,14 @@ reply_unauthorized(const struct admin_access *access, struct http_response *resp
             : "this page requires the token of admin.token_file: send Authorization: Bearer TOKEN");
 }
 
+/* `lacks` is the code by which a client knows what to advise. */
+static void
+reply_lack(struct http_response *response, const char *lacks, const char *message)
+{
+    response->status = 403;
+    admin_reply_json(response, json_pack("{s:s,s:s}", "error", message, "lacks", lacks));
+}
+
 /* false: it was answered. */
 static bool
 may_pass(const struct admin *admin, const struct admin_page *page, const struct admin_call *call)
@@ -73,10 +81,10 @@ may_pass(const struct admin *admin, const struct admin_page *page, const struct 
     }
     if (admin->config != NULL && admin->config->tls.ca_file != NULL &&
         request->client_name.size == 0) {
-        admin_reply_error(
-            call->response, 403, "this page requires a client certificate from admin.tls.ca_file");
+        reply_lack(call->response, "client_certificate",
+            "this page requires a client certificate from admin.tls.ca_file");
     } else if (needs_change && access->token_count == 0) {
-        admin_reply_error(call->response, 403,
+        reply_lack(call->response, "token_file",
             reads ? "this page requires a token, and the configuration has no admin.token_file"
                   : "changes are not allowed: the configuration has no admin.token_file");
     } else if ((needs_change || needs_read) && call->token == NULL) {

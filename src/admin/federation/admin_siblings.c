@@ -7,6 +7,7 @@
 #include "admin/common/expected_siblings.h"
 #include "admin/views/admin_bridge.h"
 #include "config/config_bridge.h"
+#include "host/link/link_remedy.h"
 
 #define ROUND_NS (5 * SEC_NS)
 
@@ -67,6 +68,7 @@ set_fault(struct admin_sibling *sibling, const char *fault)
     (void)json_object_del(entry, "runs");
     (void)json_object_del(entry, "silences");
     (void)json_object_del(entry, "older_hubs");
+    (void)json_object_del(entry, "distrusted");
     (void)json_object_set_new(entry, "error", admin_string(fault));
     sibling->refusal = (struct sibling_refusal){ .cause = CONN_CAUSE_NONE };
 }
@@ -396,6 +398,7 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
         sibling->last_partners = json_incref(json_object_get(answer, "partners"));
         (void)json_object_set_new(sibling->entry, "shares_blocks", json_true());
         (void)json_object_del(sibling->entry, "error");
+        (void)json_object_del(sibling->entry, "distrusted");
         copy_optional(sibling->entry, answer, "findings");
         set_unlisted(sibling, answer);
         follow_forgotten(admin, json_object_get(answer, "former_urls"), now);
@@ -418,6 +421,8 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
     } else {
         set_fault(sibling, fault[0] == '\0' ? "its answer is not valid" : fault);
         sibling->refusal = request->refusal;
+        (void)json_object_set_new(sibling->entry, "distrusted",
+            json_boolean(conn_cause_is_distrust(request->refusal.cause)));
     }
     if (json_memory_has_failed()) {
         set_fault(sibling, "no memory for its answer");

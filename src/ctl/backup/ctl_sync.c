@@ -363,31 +363,9 @@ carry_to(const struct sync *sync, const char *sibling)
     return result;
 }
 
-/* Whether a repeated command's output lists `name` as a sibling. A bridge does not list itself. */
-static bool
-lists_as_sibling(struct span said, const char *name)
-{
-    const struct ctl_path mark = ctl_path("Sibling %s ", name);
-    return said.size > 0 && memmem(said.data, said.size, mark.text, strlen(mark.text)) != NULL;
-}
-
-int
-ctl_sync_run_there(
-    const struct peering *peer, const char *sibling, const char *words, json_t *results, FILE *out)
-{
-    const struct sync sync = { .peer = peer, .results = results, .words = words, .out = out };
-    struct buf said = ctl_buf(CTL_HTTP_BODY_MAX);
-    /* A valid name cannot be an option of ssh. */
-    int code = ctl_init_check_name(sibling) == NULL ? run_ssh(&sync, sibling, SPAN(""), &said)
-                                                    : APP_FAILED;
-    code = lists_as_sibling(buf_span(&said), sibling) ? RAN_ELSEWHERE : code;
-    (void)report(&sync, sibling, code, buf_span(&said));
-    buf_destroy(&said);
-    return code;
-}
-
-json_t *
-ctl_sync_ask_there(const struct peering *peer, const char *sibling, const char *words)
+/* The command's output with `-o json`; or NULL. */
+static json_t *
+ask_there(const struct peering *peer, const char *sibling, const char *words)
 {
     struct buf line = ctl_buf(SIZE_MAX);
     struct buf said = ctl_buf(CTL_HTTP_BODY_MAX);
@@ -397,10 +375,36 @@ ctl_sync_ask_there(const struct peering *peer, const char *sibling, const char *
     CHECK(!line.overflowed);
     (void)run_ssh(
         &(struct sync){ .peer = peer, .words = (const char *)line.data }, sibling, SPAN(""), &said);
-    json_t *answer = json_loadb((const char *)said.data, said.size, 0, NULL);
+    /* The sibling's shell may print a greeting first. */
+    struct span rest = buf_span(&said);
+    while (rest.size > 0 && rest.data[0] != '{') {
+        (void)span_take_until(&rest, '\n');
+    }
+    json_t *answer = json_loadb((const char *)rest.data, rest.size, 0, NULL);
     buf_destroy(&line);
     buf_destroy(&said);
     return answer;
+}
+
+int
+ctl_sync_run_there(const struct peering *peer, const char *sibling, const char *words,
+    json_t *results, FILE *out, json_t **again)
+{
+    const struct sync sync = { .peer = peer, .results = results, .words = words, .out = out };
+    struct buf said = ctl_buf(CTL_HTTP_BODY_MAX);
+    /* A valid name cannot be an option of ssh. */
+    int code = ctl_init_check_name(sibling) == NULL ? run_ssh(&sync, sibling, SPAN(""), &said)
+                                                    : APP_FAILED;
+    if (again != NULL) {
+        *again = code == APP_DIFFERENT ? ask_there(peer, sibling, words) : NULL;
+        /* A bridge does not list itself among the siblings that lack the change. */
+        code = ctl_sync_find_result(json_object_get(*again, "siblings"), sibling) != NULL
+                   ? RAN_ELSEWHERE
+                   : code;
+    }
+    (void)report(&sync, sibling, code, buf_span(&said));
+    buf_destroy(&said);
+    return code;
 }
 
 /* A bridge rereads a changed certificate file after a second. So often, and at this interval, a difference is checked again. */

@@ -15,13 +15,12 @@ int ctl_sync(struct ctl *ctl);
  */
 void ctl_sync_all(const struct peering *peer, json_t *results, FILE *out);
 
-/* Run mpregctl on a sibling with these shell words, and report likewise. Returns its exit code. */
-int ctl_sync_run_there(
-    const struct peering *peer, const char *sibling, const char *words, json_t *results, FILE *out);
-
-/* After ctl_sync_run_there(): the same with `-o json`, and without a report. Returns its output, for json_decref(); or NULL. */
-MUST_CHECK json_t *ctl_sync_ask_there(
-    const struct peering *peer, const char *sibling, const char *words);
+/*
+ * Run mpregctl on a sibling with these shell words, and report likewise. Returns its exit code. With `again`, a command that has left
+ * something to do is repeated with `-o json`, which also shows whether it ran on that sibling. *again is its output, for json_decref(); or NULL.
+ */
+int ctl_sync_run_there(const struct peering *peer, const char *sibling, const char *words,
+    json_t *results, FILE *out, json_t **again);
 
 /* The item of `results` for a sibling, or NULL. */
 json_t *ctl_sync_find_result(const json_t *results, const char *sibling);

@@ -262,6 +262,9 @@ on_closed(struct client *client, unsigned int code, struct span close)
         text.text[0] == '\0' ? "" : ": ", text.text);
     if (code == WS_CODE_NORMAL && close.size == 0 && !client->has_heard) {
         reason_set(client->reason, MEMBER_DIAL_TURNED_AWAY);
+        if (client->question->is_turned_away != NULL) {
+            *client->question->is_turned_away = true;
+        }
     }
     finish(client, CLIENT_CLOSED);
 }

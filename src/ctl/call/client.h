@@ -37,6 +37,8 @@ struct client_question {
     void *owner;
     /* Optional: set to true if either end refuses the other in the TLS handshake. */
     bool *is_distrusted;
+    /* Optional: set to true if the node closes the connection as for a wrong token. */
+    bool *is_turned_away;
 };
 
 /* The monotonic clock that times a question. */

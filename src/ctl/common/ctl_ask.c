@@ -154,12 +154,13 @@ ctl_ask_any(struct ctl_ask *ask, struct client_question question, struct buf *an
     question.tls = &ask->tls;
     question.token = ask->token[0] == '\0' ? NULL : ask->token;
     question.is_distrusted = &ask->is_distrusted;
+    question.is_turned_away = &ask->is_turned_away;
+    ask->is_turned_away = false;
     for (size_t i = 0;; i++) {
         const uint64_t share_ns = question.timeout_ns / (ask->spare_count - i + 1);
         question.connect_timeout_ns =
             i == ask->spare_count ? 0 : min_u64(share_ns, CONNECT_TIMEOUT_NS);
         enum client_result result = client_ask(&question, answer, &ask->reason);
-        ask->is_turned_away = strcmp(ask->reason.text, MEMBER_DIAL_TURNED_AWAY) == 0;
         if (ask->is_turned_away) {
             reason_add(&ask->reason,
                 "; see --cluster-token-file, or check that the file of token_file can be read");

@@ -11,7 +11,6 @@
 
 #include "base/shell_quote.h"
 #include "ctl/common/ctl_siblings.h"
-#include "host/link/link_remedy.h"
 
 /* NULL: no memory. */
 static json_t *
@@ -271,7 +270,7 @@ print_failure(const struct ctl *ctl, const struct ctl_block *block, const json_t
     if (!ctl->all || !is_resolved(block)) {
         return;
     }
-    if (conn_cause_is_distrust(conn_cause_of_text(ctl_text(bridge, "error")))) {
+    if (ctl_flag(bridge, "distrusted")) {
         ctl_print_line("    Siblings that cannot verify each other exchange no blocks. Run this "
                        "command on that bridge too.");
     } else {

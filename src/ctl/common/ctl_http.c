@@ -321,7 +321,6 @@ static struct reason
 advise(const struct ask *ask, const json_t *answer)
 {
     struct reason advice = { .text = "" };
-    const char *error = ctl_text(answer, "error");
     if ((ask->status == HTTP_UNAUTHORIZED || ask->status == HTTP_FORBIDDEN) &&
         advise_restart(ask, &advice)) {
         return advice;
@@ -335,9 +334,9 @@ advise(const struct ask *ask, const json_t *answer)
             "; the token of %s is another one; a bridge or node follows its token file within "
             "seconds",
             ask->token.source);
-    } else if (ask->status == HTTP_FORBIDDEN && strstr(error, "admin.tls") != NULL) {
+    } else if (ctl_is(answer, "lacks", "client_certificate")) {
         reason_set(&advice, "; see --admin-cert and --admin-key");
-    } else if (ask->status == HTTP_FORBIDDEN && strstr(error, "admin.token_file") != NULL) {
+    } else if (ctl_is(answer, "lacks", "token_file")) {
         reason_set(&advice, "%s",
             ask->ctl->token_is_found && ask->ctl->token_file != NULL
                 ? "; the file has a token now, so the program runs with an earlier one: restart it"
