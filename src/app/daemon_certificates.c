@@ -9,7 +9,7 @@
 #include "admin/common/config_check.h"
 #include "app/daemon.h"
 
-#define ERRORS   (PROBLEM_PORT | PROBLEM_CERTIFICATE)
+#define ERRORS   (PROBLEM_PORT | PROBLEM_STATE_DIR | PROBLEM_CERTIFICATE)
 #define WARNINGS (PROBLEM_CAUTION | PROBLEM_SUCCESSOR | PROBLEM_PARTNER)
 
 /* deploy/helm/files/check.sh matches the text of this message. */

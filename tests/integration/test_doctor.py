@@ -5,11 +5,12 @@ import os
 import re
 import shutil
 import socket
+import subprocess
 import unittest
 
 from authority import DAY, Authority
 from case import SharedTest
-from world import POLICIES, await_that, free_port
+from world import POLICIES, await_that, free_port, program
 
 
 class DoctorTest(SharedTest):
@@ -143,6 +144,17 @@ class DoctorTest(SharedTest):
         self.expect(found, "ports", "warning", "nobody answers at the seed ws://127.0.0.1:1")
         self.expect(found, "certificates", "warning", r"certificate CN=us-2 expires in \d days")
         self.expect(found, "policies", "warning", "link eu has no policy")
+
+    def test_an_error_of_a_whole_file_has_no_line(self):
+        path = self.world.path("absent.yaml")
+        self.expect(self.doctor(path)[1], "files", "failed", f"^{re.escape(path)}: ")
+
+    def test_the_check_of_a_configuration_fails_for_a_state_dir_that_is_a_file(self):
+        self.world.write("plain", "")
+        for state_dir, code in (("absent", 0), ("plain", 2), ("plain/below", 2)):
+            path = self.config("stateful.yaml", {"policies:": f"state_dir: {state_dir}\npolicies:"})
+            done = subprocess.run([program("mpreg-bridge"), "--check", "--config", path], capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, code, done.stderr)
 
     def test_the_file_of_a_node(self):
         path = self.world.us_node_1.config_file

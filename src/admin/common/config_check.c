@@ -2,8 +2,10 @@
 /* config_check.c - see config_check.h. */
 #include "admin/common/config_check.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "admin/common/peers_json.h"
 #include "config/config_tls_warnings.h"
@@ -71,6 +73,20 @@ check_authority(struct checking *checking, const char *config_file)
     (void)snprintf(key_file, sizeof(key_file), "%.*sauthority/ca.key", folder_size, config_file);
     if (!tls_verdict_for_authority(cert_file, key_file, &reason)) {
         report(checking, (struct config_problem){ PROBLEM_AUTHORITY, .text = reason.text });
+    }
+}
+
+/* A folder that is absent is no problem: the start or the service manager may create it. */
+static void
+check_state_dir(struct checking *checking, const struct config_bridge *config)
+{
+    struct stat status;
+    struct reason reason;
+    if (stat(config->state_dir, &status) == 0 ? !S_ISDIR(status.st_mode) : errno == ENOTDIR) {
+        reason_set(&reason, "cannot open state_dir %s: %s; name a folder", config->state_dir,
+            strerror(ENOTDIR));
+        report(checking, (struct config_problem){
+                             PROBLEM_STATE_DIR, "state_dir", NULL, config->yaml, reason.text });
     }
 }
 
@@ -153,6 +169,9 @@ config_check(const struct config_check *check)
     }
     if (config != NULL && config->tls.yaml != NULL && wants(&checking, PROBLEM_AUTHORITY)) {
         check_authority(&checking, yaml_doc_name(config->doc));
+    }
+    if (config != NULL && config->state_dir != NULL && wants(&checking, PROBLEM_STATE_DIR)) {
+        check_state_dir(&checking, config);
     }
     if (config == NULL || check->tls == NULL) {
         return checking.found;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * config_check.h - why a configuration that has loaded cannot work, or may not: the one check of its certificate files.
+ * config_check.h - why a configuration that has loaded cannot work, or may not: the one check of the files that it names.
  *
  * --check, a start, a reload, doctor, cert show, backup and restore call it. Each names the kinds that it asks for, and has its own
  * format and exit codes.
@@ -15,12 +15,13 @@ enum config_problem_kind {
     PROBLEM_PORT = 1 << 0,      /* a port cannot use its files */
     PROBLEM_CAUTION = 1 << 1,   /* config_tls_warnings.h */
     PROBLEM_AUTHORITY = 1 << 2, /* authority/ca.pem or its key cannot sign */
+    PROBLEM_STATE_DIR = 1 << 3, /* state_dir is, or lies below, something that is no folder */
     /* These need the context of the links. */
-    PROBLEM_FILE = 1 << 3,        /* a file is unusable, although the bridge starts */
-    PROBLEM_LIST = 1 << 4,        /* a revocation list is skipped, although its file is in use */
-    PROBLEM_CERTIFICATE = 1 << 5, /* partners would refuse a certificate for links */
-    PROBLEM_SUCCESSOR = 1 << 6,   /* they would refuse its successor; only with the kind above */
-    PROBLEM_PARTNER = 1 << 7,     /* a partner has got another identity or authority */
+    PROBLEM_FILE = 1 << 4,        /* a file is unusable, although the bridge starts */
+    PROBLEM_LIST = 1 << 5,        /* a revocation list is skipped, although its file is in use */
+    PROBLEM_CERTIFICATE = 1 << 6, /* partners would refuse a certificate for links */
+    PROBLEM_SUCCESSOR = 1 << 7,   /* they would refuse its successor; only with the kind above */
+    PROBLEM_PARTNER = 1 << 8,     /* a partner has got another identity or authority */
 };
 
 /* Its texts live until the callback returns. */

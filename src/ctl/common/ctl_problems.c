@@ -3,6 +3,7 @@
 #include "ctl/common/ctl_problems.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "admin/common/peers_json.h"
@@ -192,4 +193,11 @@ ctl_problems_add_addresses(json_t *problems, const struct config_bridge *config)
                     listeners[i].key, any_port.host));
         }
     }
+}
+
+struct ctl_path
+ctl_problems_place(const char *file, int64_t line, int64_t column)
+{
+    return line == 0 ? ctl_path("%s", file)
+                     : ctl_path("%s:%" PRId64 ":%" PRId64, file, line, column);
 }

@@ -22,6 +22,9 @@ void ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, c
 #define CTL_PROBLEMS_FAULTS   (PROBLEM_PORT | PROBLEM_AUTHORITY | PROBLEM_FILE | PROBLEM_CERTIFICATE)
 #define CTL_PROBLEMS_WARNINGS (PROBLEM_CAUTION | PROBLEM_LIST | PROBLEM_PARTNER)
 
+/* "FILE:LINE:COLUMN", or for line 0, which is the file as a whole, "FILE". */
+struct ctl_path ctl_problems_place(const char *file, int64_t line, int64_t column);
+
 /* config_check(), which needs no callback here. */
 void ctl_problems_add(json_t *problems, struct config_check check);
 

@@ -8,6 +8,7 @@
 
 #include "config/config_node.h"
 #include "ctl/common/ctl_local.h"
+#include "ctl/common/ctl_problems.h"
 
 /* For an answer of the running bridge. */
 #define ANSWER_MS 3000
@@ -84,8 +85,9 @@ doctor_find_errors(struct doctor *doctor, struct yaml_errors *errors)
     for (size_t i = 0; i < errors->count; i++) {
         const struct yaml_error *error = &errors->list[i];
         doctor_find(doctor, error->severity == YAML_ERROR ? DOCTOR_FAULT : DOCTOR_WARNING,
-            error->hint[0] == '\0' ? NULL : error->hint, "%s:%u:%u: %s", error->place.file,
-            error->place.line, error->place.column, error->message);
+            error->hint[0] == '\0' ? NULL : error->hint, "%s: %s",
+            ctl_problems_place(error->place.file, error->place.line, error->place.column).text,
+            error->message);
     }
 }
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "ctl/common/ctl_carry.h"
+#include "ctl/common/ctl_problems.h"
 #include "ctl/policy/ctl_policy_differences.h"
 #include "ctl/show/ctl_view.h"
 #include "host/loop/log_sink.h"
@@ -106,8 +107,10 @@ void
 ctl_policy_change_print_faults(const json_t *list, const char *label)
 {
     CTL_EACH (error, list) {
-        (void)fprintf(stderr, "%s:%" JSON_INTEGER_FORMAT ":%" JSON_INTEGER_FORMAT ": %s%s%s%s\n",
-            ctl_text(error, "file"), ctl_integer(error, "line"), ctl_integer(error, "column"),
+        (void)fprintf(stderr, "%s: %s%s%s%s\n",
+            ctl_problems_place(
+                ctl_text(error, "file"), ctl_integer(error, "line"), ctl_integer(error, "column"))
+                .text,
             label, ctl_text(error, "message"), HINT_GAP(ctl_text(error, "hint")),
             ctl_text(error, "hint"));
     }

@@ -13,6 +13,7 @@
 #include "base/build_info.h"
 #include "ctl/common/ctl_http.h"
 #include "ctl/common/ctl_local.h"
+#include "ctl/common/ctl_problems.h"
 #include "ctl/common/ctl_table.h"
 #include "ctl/report/ctl_redact.h"
 #include "ctl/report/ctl_zip.h"
@@ -80,9 +81,8 @@ list_error_places(const struct yaml_errors *errors)
     for (size_t i = 0; i < errors->count; i++) {
         const struct yaml_place *place = &errors->list[i].place;
         if (errors->list[i].severity == YAML_ERROR) {
-            (void)json_array_append_new(
-                places, json_sprintf("%s:%u:%u", place->file, (unsigned)place->line,
-                            (unsigned)place->column));
+            (void)json_array_append_new(places,
+                admin_string(ctl_problems_place(place->file, place->line, place->column).text));
         }
     }
     return places;
