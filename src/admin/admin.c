@@ -191,6 +191,12 @@ admin_list_skipped(const struct member *member, const char *list)
     return entries;
 }
 
+bool
+admin_has_more_skipped(const struct member *member)
+{
+    return member_skipped(member)->count == SKIPPED_MAX;
+}
+
 /* Seeds that are no nodes yet. */
 static json_t *
 list_missing_seeds(const struct member *member)
@@ -217,7 +223,7 @@ admin_cluster(struct member *member, const struct member_stats *stats, struct no
     while (member_next_node(member, &cursor, now, &node)) {
         (void)json_array_append_new(nodes, describe_node(member, &node));
     }
-    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:b,s:o,s:s?}", "cluster_id",
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:b,s:b,s:o,s:s?}", "cluster_id",
         admin_text(config->cluster_id), "url", admin_text(config->url), "functions_known",
         admin_u64(catalog_count(member_catalog(member))), "calls_in_flight",
         admin_u64(stats->calls_in_flight), "connections",
@@ -225,8 +231,9 @@ admin_cluster(struct member *member, const struct member_stats *stats, struct no
         "isolation_rejects",
         admin_counts(stats->isolation, ISOLATION_REASON_COUNT, isolation_reason_at),
         "malformed_messages", admin_u64(stats->malformed), "nodes", nodes, "missing_seeds",
-        list_missing_seeds(member), "skipped", admin_list_skipped(member, NULL), "has_servers",
-        member_has_servers(member), "namespace", admin_text(config->namespace), "names",
+        list_missing_seeds(member), "skipped", admin_list_skipped(member, NULL), "more_skipped",
+        admin_has_more_skipped(member), "has_servers", member_has_servers(member), "namespace",
+        admin_text(config->namespace), "names",
         dialect_habits(member_dialect(member))->qualifies_names ? "qualified"
         : member_has_provider(member)                           ? "bare"
                                                                 : NULL);

@@ -176,6 +176,8 @@ json_t *admin_cluster(struct member *member, const struct member_stats *stats, s
 
 /* The advertisements that cannot be read, of one list of a delta, such as "functions"; NULL: of all. */
 json_t *admin_list_skipped(const struct member *member, const char *list);
+/* The member "more_skipped" beside such a list: the bridge keeps no further ones. */
+bool admin_has_more_skipped(const struct member *member);
 
 json_t *admin_memory(size_t used, size_t peak);
 

@@ -51,9 +51,10 @@ fill(void *owner, struct arena *arena, struct monitor_view *view)
 }
 
 static bool
-list_paths(
-    void *owner, struct arena *arena, struct text_list *paths, size_t path_max, size_t *count)
+list_paths(void *owner, struct arena *arena, struct text_list *paths, size_t path_max,
+    size_t *count, bool *has_unseen)
 {
+    *has_unseen = false;
     (void)owner;
     (void)arena;
     CHECK(path_max > 0);

@@ -76,6 +76,13 @@ class TerminalTest(SharedTest):
             self.assertLess(len(text.splitlines()), height, text)
             self.assertRegex(text, r"(?ms)^LINK .*^FUNCTION .*^TIME ")
 
+    def test_top_marks_a_table_that_lacks_rows(self):
+        for function in ("eu.text.upper", "eu.text.reverse"):
+            self.world.us_node_1.call(function, "a")
+        for height, is_cut in ((12, True), (60, False)):
+            text = Terminal(self.world.us_bridge, "top", "-n", "1", NO_COLOR="1", size=(height, 120)).end()
+            self.assertEqual("FUNCTION (not all)" in text, is_cut, text)
+
     def test_top_gives_free_rows_to_the_links(self):
         links = [f"{{name: p{i}, federation: p{i}, accept: true}}" for i in range(5)]
         self.world.make_certificate("hub", "hub-1")

@@ -157,7 +157,8 @@ step(void *state)
     while (advance(listing, runtime) && listing->link == NULL) {
         runtime_list_expiries(runtime, listing->use, add_ending, listing);
     }
-    return admin_stream_end_list(&listing->stream, json_object());
+    return admin_stream_end_list(
+        &listing->stream, json_pack("{s:b}", "more", listing->ending_count > ENDING_MAX));
 }
 
 void

@@ -157,9 +157,12 @@ make_graph(struct monitor_page *page)
     const struct monitor_source *source = &page->monitor->source;
     struct text_list *paths = arena_take(page->arena, MONITOR_PATHS_MAX * sizeof(*paths));
     size_t count = 0;
-    return paths != NULL &&
-           source->list_paths(source->owner, page->arena, paths, MONITOR_PATHS_MAX, &count) &&
-           monitor_graph_make(&page->clusters, paths, count, page->arena, &page->graph);
+    bool is_made = paths != NULL &&
+                   source->list_paths(source->owner, page->arena, paths, MONITOR_PATHS_MAX, &count,
+                       &page->has_more) &&
+                   monitor_graph_make(&page->clusters, paths, count, page->arena, &page->graph);
+    page->has_more |= count == MONITOR_PATHS_MAX || page->graph.count == MONITOR_CLUSTERS_MAX;
+    return is_made;
 }
 
 /* Ask the program, and note what it says, so that what has just happened is seen. */
@@ -242,6 +245,9 @@ answer(struct monitor *monitor, const struct http_request *request, struct arena
         json_put_string(&page.json, "status", SPAN("ok"));
     }
     entry->write(&page);
+    if (page.has_more) {
+        json_put_bool(&page.json, "more", true);
+    }
     if (!entry->is_bare) {
         monitor_put_time(&page.json, "timestamp", view.now.wall);
     }

@@ -63,6 +63,7 @@ struct monitor_route {
 struct monitor_routes {
     struct monitor_route *list; /* the best one first */
     size_t count;
+    bool has_more; /* some may be left out */
 };
 
 struct monitor_alert {
@@ -145,9 +146,10 @@ struct monitor_source {
     struct now (*clock)(const void *owner);
     /* The view is all zero. */
     bool (*fill)(void *owner, struct arena *arena, struct monitor_view *view);
-    /* The clusters that functions of others have come by, the origin first and our neighbour last; each at least once, none empty. */
-    bool (*list_paths)(
-        void *owner, struct arena *arena, struct text_list *paths, size_t path_max, size_t *count);
+    /* The clusters that functions of others have come by, the origin first and our neighbour last; each at least once, none empty.
+     * *has_unseen starts as false, and is set if the program has not looked at all. */
+    bool (*list_paths)(void *owner, struct arena *arena, struct text_list *paths, size_t path_max,
+        size_t *count, bool *has_unseen);
     bool (*list_routes)(
         void *owner, struct span destination, struct arena *arena, struct monitor_routes *routes);
     /* Those that fire and are not acknowledged; or `past`: all that there were. */

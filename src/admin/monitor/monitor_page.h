@@ -26,6 +26,7 @@ struct monitor_page {
     struct monitor_summary lately;
     struct monitor_graph graph;            /* if its entry needs it */
     const struct monitor_cluster *cluster; /* that stands for {…} in the path */
+    bool has_more;                         /* a limit may have left something out */
     struct monitor_refusal refusal;        /* set it and return; what was written is thrown away */
 };
 

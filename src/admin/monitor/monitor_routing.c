@@ -129,6 +129,7 @@ monitor_write_trace(struct monitor_page *page)
     } else if (!source->list_routes(source->owner, destination, page->arena, &routes)) {
         monitor_refuse_memory(page);
     } else {
+        page->has_more |= routes.has_more || routes.count == MONITOR_ROUTES_MAX;
         json_put_string(&page->json, "destination", destination);
         monitor_put_texts(&page->json, "avoid_clusters", &avoided);
         put_trace(page, destination, &routes, &avoided);

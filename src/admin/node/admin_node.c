@@ -228,8 +228,8 @@ serve_functions(void *self, const struct admin_call *call)
         *state = question;
         state->search = admin_stream_copy(&state->stream, question.search);
         admin_stream_begin_list(&state->stream,
-            json_pack(
-                "{s:o}", "skipped", admin_list_skipped(node_member(admin->node), DELTA_FUNCTIONS)),
+            json_pack("{s:b,s:o}", "more_skipped", admin_has_more_skipped(node_member(admin->node)),
+                "skipped", admin_list_skipped(node_member(admin->node), DELTA_FUNCTIONS)),
             "functions");
     }
 }

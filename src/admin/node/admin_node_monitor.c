@@ -100,12 +100,13 @@ collect_routes(const struct admin_node *admin, struct span destination, struct a
 }
 
 static bool
-list_paths(
-    void *owner, struct arena *arena, struct text_list *paths, size_t path_max, size_t *count)
+list_paths(void *owner, struct arena *arena, struct text_list *paths, size_t path_max,
+    size_t *count, bool *has_unseen)
 {
     struct monitor_routes routes;
     bool done = collect_routes(owner, SPAN_NONE, arena, path_max, &routes);
     *count = done ? routes.count : 0;
+    *has_unseen = done && routes.has_more;
     for (size_t i = 0; i < *count; i++) {
         paths[i] = routes.list[i].path;
     }

@@ -29,9 +29,9 @@ export async function load([federation = "", direction = "", name = ""], status)
   // A function that was not called in the last minutes has no row in the ledger.
   const recorded = report.links.filter((link) => own.has(link.link)).flatMap((link) => link.functions)
     .filter((other) => other.direction === direction && other.function === name && other.version === null);
-  const [{ state }] = markUnreachable([one ?? { federation, gone: recorded.length > 0 && recorded.every(isPruned) }], links);
+  const [marked] = markUnreachable([one ?? { federation, gone: recorded.length > 0 && recorded.every(isPruned) }], links);
   return {
-    subject, one, state, status, slots, marks, report, own, hasMessages: ledger.has_messages,
+    subject, one: one && marked, state: marked.state, status, slots, marks, report, own, hasMessages: ledger.has_messages,
     // The ledger has the name in our cluster, which for an export is the one before renaming.
     routes: found.functions.flatMap(byRule).filter((/** @type {any} */ route) => own.has(route.link.split("~")[0]) &&
       (side === "exported" ? route.source_name : route.name) === name),

@@ -23,7 +23,8 @@ export function markUnreachable(rows, links) {
     const own = links.filter((link) => link.federation === one.federation);
     // As in the terminal, "failing" and "slow" stay in place of "gone".
     const state = own.length > 0 && own.every((link) => link.state !== "up") ? "cut off" : one.gone && (["failing", "slow"].includes(one.state) ? one.state : "gone");
-    return state ? { ...one, state, isUnreachable: true } : one;
+    // The calls that still arrived have succeeded, but their share says nothing of what callers get now.
+    return state ? { ...one, state, isUnreachable: true, success_ratio: state === one.state ? one.success_ratio : null } : one;
   });
   return marked.sort((a, b) => Number(b.isUnreachable === true) - Number(a.isUnreachable === true));
 }

@@ -31,15 +31,15 @@ export async function load(_names, status) {
   const [{ bridges }, findings, ledger, { silences }] = await Promise.all([
     gather("/v1/links", { view: "partners" }), openFindings(), get("/v1/ledger", { limit: FUNCTIONS_SHOWN }), get("/v1/silences")]);
   const links = itemsOf(bridges, "links").filter((link) => !link.spare);
-  const [usage, past, marks, topicLinks] = await Promise.all([
+  const [usage, past, marks, { links: topicLinks, more: hasMoreTopics }] = await Promise.all([
     askEach(bridges, "/v1/usage/recent", { details: 0, view: "partners" }),
     sharedPast(bridges, { range: range || (status.links.total <= FEW_LINKS ? "hour" : "day") },
       (answer) => [[TRAFFIC, answer.traffic ?? {}], ...answer.links.map((/** @type {any} */ one) => [one.link, one.series])]),
-    loadMarks(bridges), links.some((link) => link.topics) ? loadTopicLinks(bridges) : []]);
+    loadMarks(bridges), links.some((link) => link.topics) ? loadTopicLinks(bridges) : { links: [], more: false }]);
   addRecentCalls(links, usage);
   ledger.functions = markUnreachable(ledger.functions, links);
   const [sparks, paths, report] = await Promise.all([loadSparks(bridges, ledger.functions), loadPaths(bridges, topicLinks), loadLinks(past.range)]);
-  return { links, past, report, marks, ledger, status, silences, sparks, paths, topics: sampleTopics(topicLinks, findings),
+  return { links, past, report, marks, ledger, status, silences, sparks, paths, topics: sampleTopics(topicLinks, findings), hasMoreTopics,
     bridges: [...bridges].map((one, index) => ({ ...one, transitCalls: usage[index].answer?.transit_calls })),
     findings };
 }
@@ -100,7 +100,7 @@ export function draw(data, page) {
         publicationCharts(past, past.series.get(TRAFFIC) ?? {}, links, data.marks))],
     findings.length > 0 && banner(findings),
     links.length > 0 && (ledger.functions.length > 0 || data.topics.length === 0) && functionTable(ledger, data.sparks, coverage, h("a", { href: "#/calls" }, "All functions")),
-    topicTable(data.topics, coverage),
+    topicTable(data.topics, data.hasMoreTopics, coverage),
     links.length > 0 && linkTable(links, past, data.report, coverage, page),
   ].map((part) => h("div", {}, part));
 }

@@ -3,7 +3,7 @@ import { h, row, table } from "./dom.js";
 import { askEach, itemsOf } from "./federation.js";
 import { count, duration, rate } from "./format.js";
 import { partnerOf, withSpark } from "./ledger.js";
-import { addressOfLink, badge } from "./parts.js";
+import { addressOfLink, badge, incomplete } from "./parts.js";
 import { getKept } from "./past.js";
 import { sparkline } from "./trend.js";
 
@@ -40,8 +40,11 @@ function troubleOf(one, findings) {
   return finding === undefined ? {} : { state: STATES.get(finding.id) ?? "", tone: finding.severity === "failed" ? "bad" : "part" };
 }
 
-/** The links of /v1/topics on all bridges. @param {any[]} bridges */
-export const loadTopicLinks = async (bridges) => itemsOf(await askEach(bridges, "/v1/topics", {}, getKept), "links");
+/** The links of /v1/topics on all bridges, and whether an answer leaves some out. @param {any[]} bridges */
+export async function loadTopicLinks(bridges) {
+  const answers = await askEach(bridges, "/v1/topics", {}, getKept);
+  return { links: itemsOf(answers, "links"), more: answers.some((/** @type {any} */ one) => one.answer?.more) };
+}
 
 /** @param {any[]} links of loadTopicLinks() @param {any[]} findings */
 export function sampleTopics(links, findings) {
@@ -65,9 +68,9 @@ export function sampleTopics(links, findings) {
   /** @param {any} one */
   const rank = (one) => (one.loss || one.tone === "bad" ? 2 : Number(one.tone === "part"));
   const topics = [...sums.values()].filter((one) => one.passed > 0 || one.loss).map((one) => ({ ...one, ...troubleOf(one, findings) }))
-    .sort((a, b) => rank(b) - rank(a) || b.passed - a.passed).slice(0, ROWS_MAX);
+    .sort((a, b) => rank(b) - rank(a) || b.passed - a.passed);
   const at = Date.now();
-  samples = new Map(topics.map(({ key, passed }) => {
+  samples = new Map(topics.slice(0, ROWS_MAX).map(({ key, passed }) => {
     const before = samples.get(key) ?? [];
     return [key, at - (before.at(-1)?.at ?? 0) < SAMPLE_EVERY_MS ? before : [...before.slice(1 - SAMPLES_MAX), { at, passed }]];
   }));
@@ -92,6 +95,7 @@ function topicRow(one) {
     count(one.passed), count(one.dropped), one.seconds_ago < 10 ? "just now" : `${duration(one.seconds_ago)} ago`]);
 }
 
-/** @param {any[]} topics @param {string} coverage */
-export const topicTable = (topics, coverage) => topics.length > 0 &&
-  table(["Topics ", h("span", {}, `${coverage}, the worst first`)], ["Topic", "State", "Rate", "Passed", "Dropped", "Last"], topics.map(topicRow), "");
+/** @param {any[]} topics @param {boolean} more whether the bridges have left some out @param {string} coverage */
+export const topicTable = (topics, more, coverage) => topics.length > 0 && [
+  table(["Topics ", h("span", {}, `${coverage}, the worst first`)], ["Topic", "State", "Rate", "Passed", "Dropped", "Last"], topics.slice(0, ROWS_MAX).map(topicRow), ""),
+  incomplete({ more: more || topics.length > ROWS_MAX }, "more topics have passed; mpregctl topics lists them")];

@@ -143,9 +143,10 @@ fill(void *owner, struct arena *arena, struct monitor_view *view)
 /* ---- Paths and routes ---- */
 
 static bool
-list_paths(
-    void *owner, struct arena *arena, struct text_list *paths, size_t path_max, size_t *count)
+list_paths(void *owner, struct arena *arena, struct text_list *paths, size_t path_max,
+    size_t *count, bool *has_unseen)
 {
+    *has_unseen = admin_bridge_has_unseen_paths(bridge_rib(((struct admin_bridge *)owner)->bridge));
     *count = admin_bridge_list_paths(owner, arena->mem, paths, path_max);
     return true;
 }
@@ -278,6 +279,7 @@ list_routes(
             done = add_import(&search, import);
         }
     }
+    routes->has_more = seen == IMPORTS_SEEN_MAX;
     if (done) {
         qsort(routes->list, routes->count, sizeof(*routes->list), compare_routes);
     }

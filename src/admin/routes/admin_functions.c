@@ -540,7 +540,8 @@ admin_bridge_serve_functions(void *self, const struct admin_call *call)
         *state = question;
         state->search = admin_stream_copy(&state->stream, question.search);
         admin_stream_begin_list(&state->stream,
-            json_pack("{s:o}", "skipped",
+            json_pack("{s:b,s:o}", "more_skipped",
+                admin_has_more_skipped(bridge_member(question.admin->bridge)), "skipped",
                 admin_list_skipped(bridge_member(question.admin->bridge), DELTA_FUNCTIONS)),
             "functions");
     }

@@ -156,6 +156,8 @@ void admin_bridge_note_history(struct admin_bridge *admin, struct instant now);
  */
 size_t admin_bridge_list_paths(
     const struct admin_bridge *admin, struct mem *mem, struct text_list *paths, size_t path_max);
+/* Whether the table is so large that admin_bridge_list_paths() does not look at all of it. */
+bool admin_bridge_has_unseen_paths(const struct rib *rib);
 
 /* admin_bridge_monitor.c: after the bridge is there. */
 void admin_bridge_begin_monitor(struct admin_bridge *admin);

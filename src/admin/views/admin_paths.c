@@ -40,8 +40,8 @@ admin_bridge_list_paths(
     return count;
 }
 
-static bool
-has_unseen(const struct rib *rib)
+bool
+admin_bridge_has_unseen_paths(const struct rib *rib)
 {
     size_t cursor = 0;
     uint32_t seen = 0;
@@ -65,5 +65,5 @@ admin_bridge_serve_paths(void *self, const struct admin_call *call)
     }
     admin_reply_json(call->response,
         json_pack("{s:o,s:o,s:b}", "federation", admin_text(admin->federation), "paths", list,
-            "more", count > PATHS_MAX || has_unseen(bridge_rib(admin->bridge))));
+            "more", count > PATHS_MAX || admin_bridge_has_unseen_paths(bridge_rib(admin->bridge))));
 }

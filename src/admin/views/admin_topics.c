@@ -108,8 +108,9 @@ end_list(struct admin_link_stream *links, enum item_kind kind, bool has_more)
 {
     const struct admin_bridge *admin = links->stream.admin;
     json_t *skipped = admin_list_skipped(bridge_member(admin->bridge), item_kind_key(kind));
-    return admin_stream_end_list(
-        &links->stream, json_pack("{s:o,s:b}", "skipped", skipped, "more", has_more));
+    return admin_stream_end_list(&links->stream,
+        json_pack("{s:o,s:b,s:b}", "skipped", skipped, "more_skipped",
+            admin_has_more_skipped(bridge_member(admin->bridge)), "more", has_more));
 }
 
 struct topic_stream {

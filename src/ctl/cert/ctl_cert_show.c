@@ -148,7 +148,12 @@ static int
 show(const struct ctl *ctl, json_t *answer)
 {
     int code = needs_somebody(answer) ? APP_DIFFERENT : APP_OK;
-    return ctl_present(ctl, answer, NULL, print_table) == APP_OK ? code : APP_FAILED;
+    bool has_more = ctl_flag(answer, "more");
+    code = ctl_present(ctl, answer, NULL, print_table) == APP_OK ? code : APP_FAILED;
+    if (has_more) {
+        ctl_say_incomplete(ctl, "further certificates expire soon; the alerts have all");
+    }
+    return code;
 }
 
 /* `config` may be that of a node. An error may leave keys unset that the links' context needs. */

@@ -27,7 +27,7 @@ add_row(struct ctl_table *table, const json_t *row)
     bool is_gone = ctl_flag(row, "gone") && !ctl_ledger_deviates(row);
     CTL_ROW(table, ctl_text(row, "link"), ctl_text(row, "direction"), ctl_latency_subject(row),
         is_gone ? "gone" : ctl_text(row, "state"), ctl_count(row, "calls").text,
-        ctl_ledger_percent(row, "success_ratio").text,
+        is_gone ? "" : ctl_ledger_percent(row, "success_ratio").text,
         ctl_ledger_percent(row, "usual.success_ratio").text,
         ctl_seconds(row, "latency.total.p50_seconds").text,
         ctl_seconds(row, "latency.total.p95_seconds").text,

@@ -172,13 +172,18 @@ find_sum(const struct top *now, const json_t *sums, const json_t *busy)
     return NULL;
 }
 
+/* The head of a column, with a mark if the screen has no room for all rows of its table. */
+static struct ctl_cell
+head_of(const char *head, bool is_cut)
+{
+    return ctl_cell("%s%s", head, is_cut ? " (not all)" : "");
+}
+
 /* A terminal also gets the ledger's columns, and first the functions that fail or are slow. */
 static void
 print_busy(const struct ctl *ctl, const struct top *before, const struct top *now, double seconds,
     size_t room)
 {
-    static const char *const heads[] = { "BRIDGE", "FUNCTION", "LINK", "DIRECTION", "CALLS/s",
-        "CALLS", "SUCCESS", "STATE", "LAST ERROR" };
     const size_t name_count = COUNT_OF(function_keys) - 1;
     const json_t *functions = ctl_at(now->busy, "functions");
     const json_t **list = ctl_sorted(functions, compare_calls);
@@ -189,6 +194,11 @@ print_busy(const struct ctl *ctl, const struct top *before, const struct top *no
                          ? ctl_get(&quiet, "/v1/ledger", ctl->all ? "siblings=1" : "siblings=0")
                          : NULL;
     const json_t *sums = ctl_at(ledger, "functions");
+    const struct ctl_cell head =
+        head_of("FUNCTION", max_u64(json_array_size(functions), json_array_size(sums)) > room ||
+                                ctl_flag(now->busy, "more"));
+    const char *const heads[] = { "BRIDGE", head.text, "LINK", "DIRECTION", "CALLS/s", "CALLS",
+        "SUCCESS", "STATE", "LAST ERROR" };
     ctl_table_init(&table, heads, COUNT_OF(heads) - (sums == NULL ? 3 : 0));
     table.clips = true;
     table.state_column = sums == NULL ? 0 : 8;
@@ -230,7 +240,11 @@ print_slowest(const struct ctl *ctl, size_t room)
     quiet.quiet = true;
     json_t *answer =
         room == 0 ? NULL : ctl_gather(&quiet, "/v1/usage/recent", "details=0&view=partners");
-    CTL_TABLE(&table, "BRIDGE", "SLOWEST 5m", "LINK", "DIRECTION", CTL_LATENCY_HEADS);
+    size_t function_count = json_array_size(json_object_get(answer, "functions"));
+    const struct ctl_cell head = head_of("SLOWEST 5m",
+        function_count > room - room / 3 ||
+            function_count + json_array_size(json_object_get(answer, "links")) > room);
+    CTL_TABLE(&table, "BRIDGE", head.text, "LINK", "DIRECTION", CTL_LATENCY_HEADS);
     table.clips = true;
     table.ranks = ranks;
     table.omits_first = !ctl->all;
@@ -258,7 +272,8 @@ print_events(const struct ctl *ctl, size_t room)
     if (answer == NULL) {
         return APP_FAILED;
     }
-    CTL_TABLE(&table, "TIME", "KIND", "EVENT");
+    const struct ctl_cell head = head_of("EVENT", ctl_flag(answer, "more"));
+    CTL_TABLE(&table, "TIME", "KIND", head.text);
     table.clips = true;
     CTL_EACH (event, ctl_at(answer, "events")) {
         ctl_event_add_row(&table, event);

@@ -15,7 +15,7 @@ MUST_CHECK json_t *ctl_get_query(const struct ctl *ctl, const char *path,
 int ctl_present(
     const struct ctl *ctl, json_t *answer, const char *list, void (*print)(const json_t *answer));
 
-/* Where an answer is incomplete, by its "gaps" and "more": an array of sentences. `more` is that for the latter. */
+/* Where an answer is incomplete, by its "gaps", "more" and "more_skipped": an array of sentences. `more` is that for "more". */
 json_t *ctl_incomplete(const json_t *answer, const char *more);
 
 /* Print such a sentence: below a text, or on stderr with -o lines. JSON has members for it. */
