@@ -4,10 +4,20 @@
 
 #include <string.h>
 
+#include "base/minmax.h"
 #include "config/yaml/yaml_name.h"
 #include "policy/pattern.h"
 #include "policy/pattern_near.h"
 #include "policy/policy_condition.h"
+
+/* The texts that functions have under one key, or as the items of a list there. Each has the index of its function. */
+struct column {
+    struct column *next;
+    const json_t *functions;
+    const char *key;
+    struct pattern_names names;
+    struct pattern_names qualified; /* the same, with the cluster's namespace before bare names */
+};
 
 struct survey {
     struct doctor *doctor;
@@ -15,58 +25,94 @@ struct survey {
     const struct policy_yaml *policy;
     json_t *exported; /* arrays of /v1/functions */
     json_t *denied;
-    struct span namespace; /* that the cluster gives bare names now; or empty */
-    struct arena arena;
+    struct span namespace;  /* that the cluster gives bare names now; or empty */
+    struct column *columns; /* those that a rule has needed */
+    struct arena of_columns;
+    struct arena arena; /* for one pattern */
 };
 
 /* One pattern, tag or resource of a rule. */
 struct condition {
     struct span text;
     const struct pattern *pattern; /* NULL: the text is compared as it is */
-    struct span namespace;         /* with which it may match a bare name too; or empty */
+    bool matches_qualified;        /* the pattern may match a bare name with the namespace too */
 };
 
-static bool
-matches(const struct condition *condition, struct span text)
+static size_t
+count_texts(const json_t *value)
 {
-    struct spelling_room room;
-    if (condition->pattern == NULL) {
-        return span_equal(condition->text, text);
-    }
-    return pattern_match(condition->pattern, text, NULL) ||
-           pattern_match(
-               condition->pattern, spelling_qualified(condition->namespace, text, &room), NULL);
+    return json_is_string(value) ? 1 : json_array_size(value);
 }
 
-static bool
-nearly_matches(const struct condition *condition, struct span text)
+static struct pattern_names
+list_texts(struct arena *arena, const json_t *functions, const char *key, struct span namespace)
 {
-    struct span rest = condition->text;
-    for (struct span part; (part = yaml_joined_next(&rest)).size > 0;) {
-        if (pattern_is_near(part, text)) {
-            return true;
-        }
+    size_t count = 0;
+    CTL_EACH (function, functions) {
+        count += count_texts(ctl_at(function, key));
     }
-    return false;
-}
-
-/* The first function whose text under `key`, or an item of its list there, passes the test; or NULL. */
-static const json_t *
-find(const json_t *functions, const char *key, const struct condition *condition,
-    bool (*test)(const struct condition *condition, struct span text))
-{
+    struct pattern_name *room = arena_take(arena, (count + 1) * sizeof(*room));
+    struct pattern_names names = { .items = arena_take(arena, (count + 1) * sizeof(void *)) };
+    CHECK(room != NULL && names.items != NULL);
     CTL_EACH (function, functions) {
         const json_t *value = ctl_at(function, key);
-        bool found =
-            json_is_string(value) && test(condition, span_from_text(json_string_value(value)));
-        for (size_t j = 0; !found && j < json_array_size(value); j++) {
-            found = test(condition, span_from_text(json_string_value(json_array_get(value, j))));
-        }
-        if (found) {
-            return function;
+        for (size_t i = 0; i < count_texts(value); i++) {
+            struct spelling_room spelling;
+            const json_t *item = json_is_string(value) ? value : json_array_get(value, i);
+            const struct span text =
+                spelling_qualified(namespace, span_from_text(json_string_value(item)), &spelling);
+            *room = (struct pattern_name){ arena_copy(arena, text), function_at };
+            names.items[names.count++] = room++;
         }
     }
-    return NULL;
+    pattern_names_sort(&names);
+    return names;
+}
+
+static const struct column *
+column_of(struct survey *survey, const json_t *functions, const char *key)
+{
+    struct column *column = survey->columns;
+    while (column != NULL && (column->functions != functions || strcmp(column->key, key) != 0)) {
+        column = column->next;
+    }
+    if (column == NULL) {
+        column = arena_take(&survey->of_columns, sizeof(*column));
+        CHECK(column != NULL);
+        *column = (struct column){ survey->columns, functions, key,
+            list_texts(&survey->of_columns, functions, key, SPAN_NONE),
+            list_texts(&survey->of_columns, functions, key, survey->namespace) };
+        survey->columns = column;
+    }
+    return column;
+}
+
+/* The first function that has a text under `key` which meets the condition; or NULL. */
+static const json_t *
+find(struct survey *survey, const json_t *functions, const char *key,
+    const struct condition *condition)
+{
+    const struct column *column = column_of(survey, functions, key);
+    if (condition->pattern == NULL) {
+        return json_array_get(functions, pattern_names_find_equal(column->names, condition->text));
+    }
+    size_t first = pattern_names_find_match(column->names, condition->pattern);
+    if (condition->matches_qualified) {
+        first = min_u64(first, pattern_names_find_match(column->qualified, condition->pattern));
+    }
+    return json_array_get(functions, first);
+}
+
+/* The first exported function that has a text under `key` which `joined`, or a part of it, nearly matches; or NULL. */
+static const json_t *
+find_near(struct survey *survey, const char *key, struct span joined)
+{
+    const struct column *column = column_of(survey, survey->exported, key);
+    size_t first = PATTERN_NO_NAME;
+    for (struct span part; (part = yaml_joined_next(&joined)).size > 0;) {
+        first = min_u64(first, pattern_names_find_near(column->names, part));
+    }
+    return json_array_get(survey->exported, first);
 }
 
 static void
@@ -80,19 +126,17 @@ check_conditions(
     const char *source_key = is_name ? "source_name" : key;
     for (uint32_t i = 0; i < texts->count; i++) {
         struct pattern pattern;
-        const struct condition condition = { texts->items[i], is_pattern ? &pattern : NULL,
-            survey->namespace };
+        const struct condition condition = { texts->items[i], is_pattern ? &pattern : NULL, true };
         arena_reset(&survey->arena);
         if ((is_pattern &&
                 pattern_compile(condition.text, &survey->arena, &pattern) != PATTERN_OK) ||
-            find(survey->denied, key, &condition, matches) != NULL ||
-            find(survey->exported, source_key, &condition, matches) != NULL) {
+            find(survey, survey->denied, key, &condition) != NULL ||
+            find(survey, survey->exported, source_key, &condition) != NULL) {
             continue;
         }
-        const json_t *renamed = is_name ? find(survey->exported, key, &condition, matches) : NULL;
-        const json_t *near = renamed != NULL
-                                 ? renamed
-                                 : find(survey->exported, source_key, &condition, nearly_matches);
+        const json_t *renamed = is_name ? find(survey, survey->exported, key, &condition) : NULL;
+        const json_t *near =
+            renamed != NULL ? renamed : find_near(survey, source_key, condition.text);
         if (near != NULL) {
             doctor_find(survey->doctor, DOCTOR_WARNING,
                 renamed != NULL
@@ -129,16 +173,16 @@ check_wildcards(struct survey *survey, const struct policy_rule_source *rule)
         struct pattern pattern;
         const struct span text = rule->functions.items[i];
         const struct condition condition = { text, &pattern,
-            policy_pattern_is_explicit(text, survey->namespace) ? survey->namespace : SPAN_NONE };
+            policy_pattern_is_explicit(text, survey->namespace) };
         const struct reason wide = widen_wildcards(condition.text);
         arena_reset(&survey->arena);
         if (pattern_compile(condition.text, &survey->arena, &pattern) != PATTERN_OK ||
-            find(survey->exported, "source_name", &condition, matches) != NULL ||
-            find(survey->denied, "name", &condition, matches) != NULL ||
+            find(survey, survey->exported, "source_name", &condition) != NULL ||
+            find(survey, survey->denied, "name", &condition) != NULL ||
             pattern_compile(span_from_text(wide.text), &survey->arena, &pattern) != PATTERN_OK) {
             continue;
         }
-        const json_t *missed = find(survey->denied, "name", &condition, matches);
+        const json_t *missed = find(survey, survey->denied, "name", &condition);
         if (missed != NULL) {
             struct reason help;
             reason_set(&help, "* stops at a dot; to export such names, write \"%s\"", wide.text);
@@ -229,6 +273,7 @@ check_link(
         .denied = json_array() };
     mem_init(&mem, SIZE_MAX);
     arena_init(&survey.arena, &mem);
+    arena_init(&survey.of_columns, &mem);
     if (doctor_list_functions(doctor, link, "exported", survey.exported) &&
         doctor_list_functions(doctor, link, "denied", survey.denied)) {
         check_rules(&survey);
@@ -245,6 +290,7 @@ check_link(
         }
     }
     arena_destroy(&survey.arena);
+    arena_destroy(&survey.of_columns);
     json_decref(survey.exported);
     json_decref(survey.denied);
 }
