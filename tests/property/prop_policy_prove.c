@@ -10,6 +10,7 @@
 #include "policy/pattern.h"
 #include "policy/policy_spelling.h"
 #include "policy/prove/policy_prove.h"
+#include "policy/prove/prove_accepting.h"
 #include "policy/prove/prove_qualified.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/policy_names.h"
@@ -248,6 +249,44 @@ proof_is_right(struct scene *scene, const struct asking *asking,
     return false;
 }
 
+/* Make a rule reject what it has matched. */
+static void
+turn_to_reject(struct policy_rule_source *rule, enum policy_direction direction)
+{
+    if (direction == POLICY_EXPORT && !rule->transit) {
+        rule->max_hops = rule->has_max_hops && rule->max_hops == 0 ? 0 : 1;
+        rule->has_max_hops = true;
+    }
+    rule->action = POLICY_REJECT;
+    rule->set_function = rule->set_function_id = SPAN_NONE;
+}
+
+/* The slow way proves the "never" again after each rule that breaks it has been made to reject. It changes `rules`. */
+static bool
+finds_the_rules_of_the_slow_way(struct scene *scene, const struct asking *asking,
+    const struct policy_source *drawn, struct policy_rule_source *rules)
+{
+    bool found[PROVE_WORLD_RULES_MAX] = {};
+    bool expected[PROVE_WORLD_RULES_MAX] = {};
+    struct arena *arena = &scene->world.arena;
+    const bool is_known =
+        policy_find_accepting(asking->policy, asking->assert, asking->border, arena, found);
+    struct policy_proof proof = { .result = PROVE_BROKEN };
+    while (proof.result == PROVE_BROKEN) {
+        struct policy_fault fault;
+        struct policy *policy = policy_create(drawn, &scene->world.mem, &fault);
+        CHECK(policy != NULL);
+        policy_prove(policy, asking->assert, asking->border, arena, &proof);
+        if (proof.result == PROVE_BROKEN) {
+            expected[proof.rule] = true;
+            turn_to_reject(&rules[proof.rule], asking->assert->direction);
+        }
+        policy_unref(policy);
+    }
+    return proof.result == PROVE_UNDECIDED ||
+           (is_known && memcmp(found, expected, sizeof(found)) == 0);
+}
+
 static struct policy_assert
 draw_assert(struct scene *scene, enum policy_direction direction)
 {
@@ -307,6 +346,9 @@ promise_is_judged_rightly(struct scene *scene)
         policy_prove(policy, &assert, &border, &scene->world.arena, &proof);
     }
     bool right = proof_is_right(scene, &asking, rules, &proof);
+    if (right && assert.claim == POLICY_NEVER) {
+        right = finds_the_rules_of_the_slow_way(scene, &asking, &drawn, rules);
+    }
     if (!right) {
         print_asking(&asking, rules);
     }

@@ -9,11 +9,13 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/hash.h"
 #include "config/policy/policy_yaml_keys.h"
 #include "policy/pattern_search.h"
 #include "policy/policy_overlay.h"
+#include "policy/prove/prove_accepting.h"
 #include "policy/prove/prove_qualified.h"
 
 struct policy_scope_rules
@@ -86,9 +88,9 @@ probe_add(struct probe *probe, const struct policy_rule_source *source)
     return rule;
 }
 
-/* Prove that the probe accepts nothing that `match` matches. If that is broken, *rule accepts something. */
-static enum prove_result
-probe_prove(const struct probe *probe, const struct policy_rule_source *match, uint32_t *rule)
+/* Which of the probe's rules accept something that `match` matches. The flags live in its arena. NULL: the prover cannot tell. */
+static const bool *
+probe_find_accepting(const struct probe *probe, const struct policy_rule_source *match)
 {
     const struct policy_scope *scope = probe->scope;
     const struct policy_border border = policy_assert_border(probe->loaded, scope->since);
@@ -98,19 +100,25 @@ probe_prove(const struct probe *probe, const struct policy_rule_source *match, u
         .query = { .match = *match, .except = probe->except } };
     struct policy_source section = { .name = SPAN("probe"), .subject = scope->subject };
     struct policy_source whole = { .name = section.name };
-    struct policy_proof proof = { .result = PROVE_UNDECIDED };
     struct policy_fault fault;
     section.rules[scope->direction] = probe->rules;
     section.rule_count[scope->direction] = probe->count;
     whole.sections[scope->subject] = &section;
     struct policy *policy = policy_create(
         scope->subject == POLICY_FUNCTIONS ? &section : &whole, probe->arena->mem, &fault);
-    if (policy != NULL) {
-        policy_prove(policy, &never, &border, probe->arena, &proof);
-    }
+    bool *accepts = arena_take(probe->arena, probe->count * sizeof(*accepts));
+    bool is_known = policy != NULL && accepts != NULL &&
+                    policy_find_accepting(policy, &never, &border, probe->arena, accepts);
     policy_unref(policy);
-    *rule = proof.rule;
-    return proof.result;
+    return is_known ? accepts : NULL;
+}
+
+/* Whether it is proved that the probe accepts nothing that `match` matches. */
+static bool
+probe_is_closed(const struct probe *probe, const struct policy_rule_source *match)
+{
+    const bool *accepts = probe_find_accepting(probe, match);
+    return accepts != NULL && memchr(accepts, true, probe->count) == NULL;
 }
 
 /* The scope as the conditions of a rule, which borrows *text. */
@@ -175,13 +183,11 @@ policy_scope_find_deciders(
     if (has_qualified(scope) && !add_qualified_deciders(&probe, &match, decides)) {
         return NULL;
     }
-    uint32_t rule = 0;
-    enum prove_result result;
-    while ((result = probe_prove(&probe, &match, &rule)) == PROVE_BROKEN) {
-        decides[positions[rule]] = true;
-        probe.rules[rule].action = POLICY_REJECT;
+    const bool *accepts = probe_find_accepting(&probe, &match);
+    for (uint32_t i = 0; accepts != NULL && i < probe.count; i++) {
+        decides[positions[i]] |= accepts[i];
     }
-    return result == PROVE_HOLDS ? decides : NULL;
+    return accepts != NULL ? decides : NULL;
 }
 
 bool
@@ -245,7 +251,7 @@ policy_scope_meets(const struct policy_scope *scope, const struct policy_yaml *l
             probe_add(&probe, &policy_scope_rules(scope, loaded).items[rule]);
         alone->action = POLICY_ACCEPT;
         alone->has_valid_from = alone->has_valid_until = false;
-        meets = probe_prove(&probe, &match, &rule) != PROVE_HOLDS;
+        meets = !probe_is_closed(&probe, &match);
     }
     arena_destroy(&arena);
     return meets;
@@ -387,12 +393,10 @@ confines_side(struct probe probes[2], bool may_differ)
     }
     bool holds = true;
     for (struct probe *probe = probes; holds && probe < &probes[2]; probe++) {
-        uint32_t rule = 0;
         for (uint32_t i = same; i < probe->count; i++) {
             probe->rules[i].action = POLICY_ACCEPT;
         }
-        holds = probe->count == same ||
-                (may_differ && probe_prove(probe, &everything, &rule) == PROVE_HOLDS);
+        holds = probe->count == same || (may_differ && probe_is_closed(probe, &everything));
     }
     return holds;
 }

@@ -8,6 +8,7 @@
 #include "policy/prove/policy_prove.h"
 
 #include "policy/pattern_search.h"
+#include "policy/prove/prove_accepting.h"
 #include "policy/prove/prove_parts.h"
 
 struct proving {
@@ -140,6 +141,10 @@ breaks(void *host, const struct prove_case *proven, const struct prove_trail *tr
                       ? rejected
                       : verdict->action == POLICY_ACCEPT &&
                             asks_about_made(proving, verdict->out.identity.name);
+    if (broken && proving->bounds->accepts != NULL) {
+        proving->bounds->accepts[verdict->rule] = true;
+        return verdict->rule == proving->prover.steps[0].target;
+    }
     if (broken) {
         keep(proving, proven, verdict);
     }
@@ -431,27 +436,61 @@ search_target(struct proving *proving, const uint32_t asked_places[2])
 }
 
 static void
-search_all(struct proving *proving)
+search_rule(struct proving *proving, uint32_t rule)
 {
     const struct policy_rule *asked = proving->asked;
-    bool always = proving->claim == POLICY_ALWAYS;
-    enum policy_action action = always ? POLICY_REJECT : POLICY_ACCEPT;
-    uint32_t reach = find_reach(proving);
-    uint32_t end = reach < proving->rules->count ? reach + 1 : proving->rules->count;
-    for (uint32_t rule = 0; rule < end && !proving->search.found; rule++) {
-        proving->prover.steps[0].target = rule;
-        const struct policy_rule *target = proving->rules->items[rule];
-        if (target->action != action || prove_sets_apart(asked, target)) {
-            continue;
-        }
-        for (uint32_t i = 0; i < prove_choices(&asked->functions) && !proving->search.found; i++) {
-            for (uint32_t j = 0; j < prove_choices(&asked->function_ids) && !proving->search.found;
-                 j++) {
-                search_target(proving, (uint32_t[]){ i, j });
-            }
+    const struct policy_rule *target = proving->rules->items[rule];
+    enum policy_action action = proving->claim == POLICY_ALWAYS ? POLICY_REJECT : POLICY_ACCEPT;
+    proving->prover.steps[0].target = rule;
+    if (target->action != action || prove_sets_apart(asked, target)) {
+        return;
+    }
+    for (uint32_t i = 0; i < prove_choices(&asked->functions) && !proving->search.found; i++) {
+        for (uint32_t j = 0; j < prove_choices(&asked->function_ids) && !proving->search.found;
+             j++) {
+            search_target(proving, (uint32_t[]){ i, j });
         }
     }
-    if (always && reach == POLICY_NO_RULE && !proving->search.found) {
+}
+
+/* Each example starts a new budget. The search for a later rule may find one for a rule in doubt, so a doubt is checked again. */
+static void
+search_accepting(struct proving *proving, uint32_t end)
+{
+    struct prover *prover = &proving->prover;
+    bool has_news;
+    do {
+        has_news = false;
+        prover->doubt = PROVE_SURE;
+        prover->examples = 0;
+        for (uint32_t rule = 0; rule < end; rule++) {
+            const enum prove_doubt doubt = prover->doubt;
+            if (!proving->bounds->accepts[rule]) {
+                search_rule(proving, rule);
+            }
+            if (proving->search.found) {
+                proving->search.found = false;
+                prover->doubt = doubt;
+                prover->examples = 0;
+                has_news = true;
+            }
+        }
+    } while (has_news && prover->doubt != PROVE_SURE);
+}
+
+static void
+search_all(struct proving *proving)
+{
+    uint32_t reach = find_reach(proving);
+    uint32_t end = reach < proving->rules->count ? reach + 1 : proving->rules->count;
+    if (proving->bounds->accepts != NULL) {
+        search_accepting(proving, end);
+        return;
+    }
+    for (uint32_t rule = 0; rule < end && !proving->search.found; rule++) {
+        search_rule(proving, rule);
+    }
+    if (proving->claim == POLICY_ALWAYS && reach == POLICY_NO_RULE && !proving->search.found) {
         search_default(proving, &proving->search, false);
     }
 }
@@ -497,13 +536,6 @@ prove_within(const struct policy *policy, const struct policy_assert *assert,
     }
 }
 
-static void
-prove_query(const struct policy *policy, const struct policy_assert *assert,
-    const struct policy_border *border, struct arena *arena, struct policy_proof *proof)
-{
-    prove_within(policy, assert, border, &(struct prove_bounds){}, arena, proof);
-}
-
 /* Append `more` to a list. false: no memory. */
 static bool
 extend(struct text_list *list, const struct text_list *more, struct arena *arena)
@@ -537,7 +569,8 @@ prove_barred_names(enum policy_subject subject)
  */
 static void
 prove_section(const struct policy *section, const struct policy_assert *assert,
-    const struct policy_border *border, struct arena *arena, struct policy_proof *proof)
+    const struct policy_border *border, const struct prove_bounds *bounds, struct arena *arena,
+    struct policy_proof *proof)
 {
     bool of_topics = assert->subject == POLICY_TOPICS;
     const struct text_list barred = prove_barred_names(assert->subject);
@@ -553,7 +586,7 @@ prove_section(const struct policy *section, const struct policy_assert *assert,
     if (!extended) {
         *proof = (struct policy_proof){ .result = PROVE_UNDECIDED, .doubt = PROVE_NO_MEMORY };
     } else if (section != NULL) {
-        prove_query(&plain, &asked, border, arena, proof);
+        prove_within(&plain, &asked, border, bounds, arena, proof);
     }
     if (assert->claim != POLICY_ALWAYS || proof->result != PROVE_HOLDS) {
         return;
@@ -561,12 +594,12 @@ prove_section(const struct policy *section, const struct policy_assert *assert,
     /* A rename to a barred name breaks "always" too, and so does any name if there is no section. */
     asked.claim = POLICY_NEVER;
     asked.query.as_functions = section == NULL ? asked.query.as_functions : barred;
-    prove_query(section == NULL ? NULL : &plain, &asked, border, arena, proof);
+    prove_within(section == NULL ? NULL : &plain, &asked, border, bounds, arena, proof);
     if (of_topics && proof->result == PROVE_HOLDS) {
         /* So does a reserved topic in the question. An incomplete service name does not, since no service has it. */
         asked.query.except = assert->query.except;
         asked.query.as_functions = barred;
-        prove_query(NULL, &asked, border, arena, proof);
+        prove_within(NULL, &asked, border, bounds, arena, proof);
     }
     if (proof->result == PROVE_BROKEN) {
         bool judged = policy_evaluate(section, assert->direction, &proof->in, proof->at, arena,
@@ -597,16 +630,37 @@ prove_functions(const struct policy *policy, const struct policy_assert *assert,
     }
 }
 
+/* For any claim but POLICY_ONLY. */
+static void
+prove_subject(const struct policy *policy, const struct policy_assert *assert,
+    const struct policy_border *border, const struct prove_bounds *bounds, struct arena *arena,
+    struct policy_proof *proof)
+{
+    if (assert->subject == POLICY_FUNCTIONS) {
+        prove_functions(policy, assert, border, bounds, arena, proof);
+    } else {
+        prove_section(
+            policy_section(policy, assert->subject), assert, border, bounds, arena, proof);
+    }
+}
+
+bool
+policy_find_accepting(const struct policy *policy, const struct policy_assert *never,
+    const struct policy_border *border, struct arena *arena, bool *accepts)
+{
+    struct policy_proof proof;
+    CHECK(never->claim == POLICY_NEVER);
+    prove_subject(
+        policy, never, border, &(struct prove_bounds){ .accepts = accepts }, arena, &proof);
+    return proof.result == PROVE_HOLDS;
+}
+
 void
 policy_prove(const struct policy *policy, const struct policy_assert *assert,
     const struct policy_border *border, struct arena *arena, struct policy_proof *proof)
 {
-    if (assert->claim != POLICY_ONLY && assert->subject == POLICY_FUNCTIONS) {
-        prove_functions(policy, assert, border, &(struct prove_bounds){}, arena, proof);
-        return;
-    }
     if (assert->claim != POLICY_ONLY) {
-        prove_section(policy_section(policy, assert->subject), assert, border, arena, proof);
+        prove_subject(policy, assert, border, &(struct prove_bounds){}, arena, proof);
         return;
     }
     struct span reaches = SPAN_NONE;

@@ -174,6 +174,8 @@ struct prove_bounds {
     uint32_t path_min; /* federations on the path; 0: any number */
     uint32_t path_max;
     const struct policy_rule *also; /* must match too, by its first patterns; or NULL */
+    bool
+        *accepts; /* as in policy_find_accepting(): the proof is then never PROVE_BROKEN; or NULL */
 };
 /* policy_prove() for an assert about functions that is not POLICY_ONLY. */
 void prove_functions(const struct policy *policy, const struct policy_assert *assert,

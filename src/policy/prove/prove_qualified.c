@@ -403,14 +403,12 @@ find_first_matches(
 {
     const struct policy policy = assemble(derivation, first, UINT32_MAX);
     const struct policy_assert never = { .claim = POLICY_NEVER, .query = *query };
-    const struct prove_bounds bounds = { .path_min = 1, .path_max = 1 };
-    struct policy_proof proof = { .result = PROVE_BROKEN };
-    while (proof.result == PROVE_BROKEN && !derivation->has_failed) {
+    const struct prove_bounds bounds = {
+        .path_min = 1, .path_max = 1, .accepts = &is_first[first]
+    };
+    struct policy_proof proof = { .result = PROVE_UNDECIDED };
+    if (!derivation->has_failed) {
         prove_functions(&policy, &never, derivation->border, &bounds, derivation->arena, &proof);
-        if (proof.result == PROVE_BROKEN) {
-            is_first[first + proof.rule] = true;
-            policy.rules[POLICY_EXPORT].items[proof.rule]->action = POLICY_REJECT;
-        }
     }
     return proof.result == PROVE_HOLDS;
 }
