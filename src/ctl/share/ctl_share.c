@@ -347,6 +347,7 @@ commit(struct sharing *sharing)
         return PEERING_REFUSED;
     }
     if (json_array_size(sharing->links) > 0) {
+        (void)json_object_clear(sharing->listed);
         share_live_set_silences(sharing);
     }
     return result;
@@ -649,6 +650,8 @@ attempt(struct peering *peer, struct share_dialog *dialog)
     sharing.bridge = peering_find_bridge(peer, &local);
     sharing.links = json_array();
     sharing.use = json_array();
+    sharing.listed = json_object();
+    sharing.use_by_name = json_object();
     sharing.silences = json_object();
     sharing.effect = json_object();
     list_init(&sharing.files);
@@ -663,6 +666,8 @@ attempt(struct peering *peer, struct share_dialog *dialog)
     arena_destroy(&sharing.arena);
     json_decref(sharing.links);
     json_decref(sharing.use);
+    json_decref(sharing.listed);
+    json_decref(sharing.use_by_name);
     json_decref(sharing.silences);
     json_decref(sharing.effect);
     yaml_errors_destroy(&errors);

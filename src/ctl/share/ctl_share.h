@@ -72,9 +72,11 @@ struct sharing {
     struct policy_edit edit;
     struct share_item *items;
     size_t item_count;
-    json_t *links;    /* [NAME] of the links whose policy or unshares the command changes */
-    json_t *use;      /* [{kind, direction, name, count}] of what unshare stops */
-    json_t *silences; /* {"KIND NAME": body for /v1/silences/add} for the same */
+    json_t *links;       /* [NAME] of the links whose policy or unshares the command changes */
+    json_t *use;         /* [{kind, direction, name, count}] of what unshare stops */
+    json_t *listed;      /* {"functions"|"services": rows}: what share_live_list() has fetched */
+    json_t *use_by_name; /* {"KIND DIRECTION NAME": item of `use`} */
+    json_t *silences;    /* {"KIND NAME": body for /v1/silences/add} for the same */
     struct mem mem;
     struct arena arena;
 };
@@ -232,7 +234,7 @@ MUST_CHECK bool share_files_write(struct sharing *sharing);
 
 /* ---- ctl_share_live.c: the running bridge. Without one, these do nothing ---- */
 
-/* The link's rows of /v1/functions or /v1/services, as a new array. */
+/* The link's rows of /v1/functions or /v1/services, as a new array. The bridge is asked once before the change, and once after it. */
 MUST_CHECK json_t *share_live_list(const struct sharing *sharing, enum policy_subject subject);
 
 /* Warn of a pattern that matches no present function, since it may be misspelt. false: unshare has got a renamed name, or share an import. */

@@ -13,15 +13,16 @@ json_t *
 share_live_list(const struct sharing *sharing, enum policy_subject subject)
 {
     const char *kind = policy_subject_name(subject);
-    json_t *rows = json_array();
-    if (sharing->bridge != NULL) {
+    if (json_object_get(sharing->listed, kind) == NULL && sharing->bridge != NULL) {
         json_t *answer = ctl_get(sharing->bridge, ctl_cell("/v1/%s", kind).text,
             ctl_path("link=%s%s", sharing->link->name,
                 subject == POLICY_FUNCTIONS ? "&limit=1000000" : "")
                 .text);
-        (void)json_array_extend(rows, ctl_at(answer, kind));
+        (void)json_object_set(sharing->listed, kind, ctl_at(answer, kind));
         json_decref(answer);
     }
+    json_t *rows = json_array();
+    (void)json_array_extend(rows, json_object_get(sharing->listed, kind));
     return rows;
 }
 
@@ -294,28 +295,39 @@ add_use(struct sharing *sharing, const struct policy_scope *scope, const char *n
     (void)json_object_set_new(sharing->silences, ctl_path("%s %s", kind, silence).text,
         json_pack("{s:s,s:i,s:s,s:s}", kind, silence, "seconds", IN_USE_SECONDS, "author",
             sharing->peer->author, "comment", comment_of(sharing, scope).text));
-    CTL_EACH (row, sharing->use) {
-        if (ctl_is(row, "name", name) && ctl_is(row, "kind", kind) &&
-            ctl_is(row, "direction", share_direction(scope))) {
-            /* A function's count has the calls of all its origins, and a topic's those of one row. */
-            if (scope->subject != POLICY_FUNCTIONS) {
-                (void)json_integer_set(ctl_at(row, "count"), ctl_integer(row, "count") + count);
-            }
-            return;
-        }
-    }
-    if (count > 0) {
-        (void)json_array_append_new(
-            sharing->use, json_pack("{s:s,s:s,s:s,s:I}", "kind", kind, "direction",
-                              share_direction(scope), "name", name, "count", count));
+    const struct ctl_path key = ctl_path("%s %s %s", kind, share_direction(scope), name);
+    const json_t *row = json_object_get(sharing->use_by_name, key.text);
+    if (row == NULL && count > 0) {
+        json_t *added = json_pack("{s:s,s:s,s:s,s:I}", "kind", kind, "direction",
+            share_direction(scope), "name", name, "count", count);
+        (void)json_object_set(sharing->use_by_name, key.text, added);
+        (void)json_array_append_new(sharing->use, added);
+    } else if (row != NULL && scope->subject != POLICY_FUNCTIONS) {
+        /* A function's count has the calls of all its origins, and a topic's those of one row. */
+        (void)json_integer_set(ctl_at(row, "count"), ctl_integer(row, "count") + count);
     }
 }
 
 /* The calls of all siblings, as rows of /v1/usage. */
 struct calls {
-    const json_t *rows;
-    bool is_complete; /* else a function without a row may be in use too */
+    json_t *rows;
+    json_t *by_function; /* {NAME: [row]} */
+    bool is_complete;    /* else a function without a row may be in use too */
 };
+
+static json_t *
+group_by_function(json_t *rows)
+{
+    json_t *groups = json_object();
+    CTL_EACH (row, rows) {
+        const char *name = ctl_text(row, "function");
+        if (json_object_get(groups, name) == NULL) {
+            (void)json_object_set_new(groups, name, json_array());
+        }
+        (void)json_array_append(json_object_get(groups, name), json_array_get(rows, row_at));
+    }
+    return groups;
+}
 
 /* The name by which a silence covers a function on one link alone. */
 static struct ctl_path
@@ -331,10 +343,7 @@ add_function(struct sharing *sharing, const struct policy_scope *scope, const ch
 {
     json_int_t count = 0;
     bool has_other_use = false;
-    CTL_EACH (row, calls->rows) {
-        if (!ctl_is(row, "function", name)) {
-            continue;
-        }
+    CTL_EACH (row, json_object_get(calls->by_function, name)) {
         bool has_direction = ctl_is(row, "direction", share_direction(scope));
         if (has_direction && is_affected(sharing, ctl_link_name(row, "link"))) {
             count += ctl_integer(row, "calls");
@@ -344,9 +353,11 @@ add_function(struct sharing *sharing, const struct policy_scope *scope, const ch
         }
     }
     CTL_EACH (link, sharing->links) {
-        const struct ctl_path subject = subject_on_link(link, scope, name);
-        add_use(
-            sharing, scope, name, link_at == 0 ? count : 0, has_other_use ? subject.text : name);
+        add_use(sharing, scope, name, count,
+            has_other_use ? subject_on_link(link, scope, name).text : name);
+        if (!has_other_use) {
+            break;
+        }
     }
 }
 
@@ -628,7 +639,8 @@ share_live_find_use(struct sharing *sharing)
     bool is_stored = stored != NULL && ctl_at(stored, "error") == NULL;
     json_t *usage = is_stored ? json_incref(stored) : ctl_gather(&all, "/v1/usage/recent", NULL);
     json_t *functions = share_live_list(sharing, POLICY_FUNCTIONS);
-    struct calls calls = { ctl_at(usage, "functions"), is_stored && !ctl_flag(usage, "more") };
+    struct calls calls = { ctl_at(usage, "functions"),
+        group_by_function(ctl_at(usage, "functions")), is_stored && !ctl_flag(usage, "more") };
     CTL_EACH (bridge, all.bridges) {
         if (ctl_at(bridge, "error") != NULL) {
             share_warn(sharing, "the use on sibling %s is unknown: %s", ctl_text(bridge, "bridge"),
@@ -657,6 +669,7 @@ share_live_find_use(struct sharing *sharing)
                          : json_array_size(ctl_at(stored, "gaps")) == 0
                              ? "the last 16 days"
                              : "the recorded part of the last 16 days";
+    json_decref(calls.by_function);
     json_decref(functions);
     json_decref(usage);
     json_decref(stored);
