@@ -5,26 +5,72 @@
 #include <stdlib.h>
 
 #include "base/printable.h"
+#include "core/json/json_write.h"
 #include "host/loop/log_sink.h"
 
 /* Enough for a microsecond within four months, and no noise of binary fractions. */
 #define REAL_DIGITS 14
 
-static int
-add_to_body(const char *bytes, size_t size, void *body)
+static void
+write_real(struct json_writer *writer, const json_t *real)
 {
-    buf_add(body, span_from(bytes, size));
-    return 0;
+    char text[32];
+    size_t size =
+        json_dumpb(real, text, sizeof(text), JSON_ENCODE_ANY | JSON_REAL_PRECISION(REAL_DIGITS));
+    /* 0: an allocation has failed, which fails the answer. */
+    json_write_raw(writer, size > 0 ? span_from(text, size) : SPAN("null"));
+}
+
+/* Jansson's own writer takes several times as long, since it looks for cycles in each value. */
+static void
+write_value(struct json_writer *writer, json_t *json)
+{
+    switch (json_typeof(json)) {
+    case JSON_OBJECT:
+        json_begin_object(writer);
+        for (void *at = json_object_iter(json); at != NULL; at = json_object_iter_next(json, at)) {
+            json_write_key_span(
+                writer, span_from(json_object_iter_key(at), json_object_iter_key_len(at)));
+            write_value(writer, json_object_iter_value(at));
+        }
+        json_end_object(writer);
+        break;
+    case JSON_ARRAY:
+        json_begin_array(writer);
+        for (size_t i = 0; i < json_array_size(json); i++) {
+            write_value(writer, json_array_get(json, i));
+        }
+        json_end_array(writer);
+        break;
+    case JSON_STRING:
+        json_write_string(writer, span_from(json_string_value(json), json_string_length(json)));
+        break;
+    case JSON_INTEGER:
+        json_write_i64(writer, json_integer_value(json));
+        break;
+    case JSON_REAL:
+        write_real(writer, json);
+        break;
+    case JSON_TRUE:
+    case JSON_FALSE:
+        json_write_bool(writer, json_is_true(json));
+        break;
+    case JSON_NULL:
+        json_write_null(writer);
+        break;
+    }
 }
 
 bool
 admin_dump(struct buf *out, json_t *json)
 {
-    bool done =
-        json != NULL && json_dump_callback(json, add_to_body, out,
-                            JSON_COMPACT | JSON_ENCODE_ANY | JSON_REAL_PRECISION(REAL_DIGITS)) == 0;
+    struct json_writer writer = json_write_into(out);
+    if (json == NULL) {
+        return false;
+    }
+    write_value(&writer, json);
     json_decref(json);
-    return done && !json_memory_has_failed();
+    return !json_memory_has_failed();
 }
 
 char *
