@@ -289,6 +289,24 @@ policy_overlay_find(const struct policy *section, enum policy_direction directio
 }
 
 bool
+policy_overlay_mentions(const struct policy *section, enum policy_direction direction,
+    const struct advertisement *advertisement)
+{
+    const struct policy_overlay *overlay = policy_overlay_of(section);
+    bool mentions = false;
+    for (uint32_t i = 0; !mentions && overlay != NULL && i < overlay->count; i++) {
+        struct entry whole = overlay->entries[i];
+        whole.except.count = 0;
+        mentions = whole.direction == direction &&
+                   (whole.pattern == NULL ? span_equal(whole.origin, advertisement->origin)
+                                          : whole.subject == section->subject &&
+                                                stops_name(&whole, advertisement->identity.name,
+                                                    advertisement->namespace));
+    }
+    return mentions;
+}
+
+bool
 policy_overlay_includes(const struct policy *section, enum policy_direction direction,
     const struct pattern *pattern, struct mem *mem)
 {

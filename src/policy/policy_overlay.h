@@ -59,6 +59,13 @@ bool policy_rule_is_skipped(
 struct span policy_overlay_find(const struct policy *section, enum policy_direction direction,
     const struct advertisement *advertisement);
 
+/*
+ * Whether an unshare of a section has this name or its origin, also if it is lifted or has an exception. Any other name gets the
+ * verdict of the base. `section` may be NULL.
+ */
+bool policy_overlay_mentions(const struct policy *section, enum policy_direction direction,
+    const struct advertisement *advertisement);
+
 /* Whether an unshare without exceptions has all names of `pattern`. NULL stands for all names. */
 bool policy_overlay_includes(const struct policy *section, enum policy_direction direction,
     const struct pattern *pattern, struct mem *mem);

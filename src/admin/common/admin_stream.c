@@ -32,6 +32,9 @@ static void
 release(struct http_stream *http)
 {
     struct admin_stream *stream = CONTAINER_OF(http, struct admin_stream, http);
+    if (stream->release != NULL) {
+        stream->release(stream);
+    }
     arena_destroy(&stream->arena);
     free(stream);
 }
@@ -66,8 +69,8 @@ admin_stream_add(struct admin_stream *stream, json_t *value)
     }
 }
 
-static void
-add_members(struct admin_stream *stream, json_t *members)
+void
+admin_stream_add_members(struct admin_stream *stream, json_t *members)
 {
     const char *key;
     json_t *value;
@@ -84,7 +87,7 @@ void
 admin_stream_begin_list(struct admin_stream *stream, json_t *members, const char *key)
 {
     json_begin_object(&stream->json);
-    add_members(stream, members);
+    admin_stream_add_members(stream, members);
     json_put_array(&stream->json, key);
 }
 
@@ -102,7 +105,7 @@ bool
 admin_stream_end_list(struct admin_stream *stream, json_t *members)
 {
     json_end_array(&stream->json);
-    add_members(stream, members);
+    admin_stream_add_members(stream, members);
     json_end_object(&stream->json);
     buf_add_u8(stream->json.buf, '\n');
     return false;

@@ -16,9 +16,10 @@
 struct admin_stream {
     struct http_stream http;
     bool (*step)(void *state);
-    const void *admin;       /* the route's `self` */
-    struct now now;          /* of this step */
-    struct json_writer json; /* the output; json.buf takes other formats */
+    void (*release)(void *state); /* frees what the state owns; or NULL */
+    const void *admin;            /* the route's `self` */
+    struct now now;               /* of this step */
+    struct json_writer json;      /* the output; json.buf takes other formats */
     struct mem mem;
     struct arena arena; /* freed with the stream */
 };
@@ -39,6 +40,9 @@ void admin_stream_list(const void *admin, const struct admin_call *call, size_t 
 
 /* Write a value, and take it. NULL, for lack of memory, fails the response. */
 void admin_stream_add(struct admin_stream *stream, json_t *value);
+
+/* Write the members of an object, and take it. */
+void admin_stream_add_members(struct admin_stream *stream, json_t *members);
 
 /* Write `], ...members}` and a newline. Takes `members`. Returns false, as the last step does. */
 bool admin_stream_end_list(struct admin_stream *stream, json_t *members);

@@ -3,10 +3,12 @@
 #include "admin/common/policy_json.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "admin/common/admin_json.h"
 #include "admin/common/unshares_json.h"
 #include "config/value/value.h"
+#include "core/json/json_put.h"
 
 static json_t *
 list_errors(const struct yaml_errors *errors, enum yaml_severity severity)
@@ -179,26 +181,31 @@ skip_copies(const struct policy *section, struct policy_source *source,
     enum policy_direction direction, struct arena *arena)
 {
     const uint32_t count = source->rule_count[direction];
-    if (count == 0) {
-        return true;
-    }
-    struct policy_rule_source *rules = arena_take(arena, count * sizeof(*rules));
-    for (uint32_t i = 0; rules != NULL && i < count; i++) {
-        rules[i] = source->rules[direction][i];
-        if (policy_rule_is_skipped(section, direction, i)) {
-            rules[i].has_valid_until = true;
-            rules[i].valid_until = POLICY_VALID_FROM_EVER;
+    struct policy_rule_source *rules = NULL; /* a copy, since the first that is skipped */
+    for (uint32_t i = 0; i < count; i++) {
+        if (!policy_rule_is_skipped(section, direction, i)) {
+            continue;
         }
+        if (rules == NULL) {
+            rules = arena_take(arena, count * sizeof(*rules));
+            if (rules == NULL) {
+                return false;
+            }
+            source->rules[direction] =
+                memcpy(rules, source->rules[direction], count * sizeof(*rules));
+        }
+        rules[i].has_valid_until = true;
+        rules[i].valid_until = POLICY_VALID_FROM_EVER;
     }
-    source->rules[direction] = rules;
-    return rules != NULL;
+    return true;
 }
 
-static json_t *
-describe_trace(const struct policy *section, const struct policy_source *source,
+static void
+write_trace(struct buf *out, const struct policy *section, const struct policy_source *source,
     enum policy_direction direction, const struct policy_explanation *explanation)
 {
-    json_t *trace = json_array();
+    struct json_writer trace = json_write_anew(out);
+    json_begin_array(&trace);
     for (uint32_t i = 0; i < explanation->step_count; i++) {
         const struct policy_step *step = &explanation->steps[i];
         const struct policy_rule_source *rule = &source->rules[direction][step->rule];
@@ -209,17 +216,21 @@ describe_trace(const struct policy *section, const struct policy_source *source,
                                     ? policy_subject_noun(source->subject)
                                     : policy_condition_name(step->failed_on);
         bool matched = step->failed_on == POLICY_CONDITION_NONE;
-        (void)json_array_append_new(
-            trace, json_pack("{s:o,s:s,s:I,s:b,s:s?,s:o}", "rule", admin_text(rule->id), "file",
-                       rule->file, "line", (json_int_t)rule->line, "matched", matched, "failed_on",
-                       matched ? NULL : condition, "item", admin_text_or_null(step->item)));
+        json_begin_object(&trace);
+        json_put_string(&trace, "rule", rule->id);
+        json_put_text(&trace, "file", rule->file);
+        json_put_u64(&trace, "line", rule->line);
+        json_put_bool(&trace, "matched", matched);
+        json_put_optional(&trace, "failed_on", matched ? SPAN_NONE : span_from_text(condition));
+        json_put_optional(&trace, "item", step->item);
+        json_end_object(&trace);
     }
-    return trace;
+    json_end_array(&trace);
 }
 
 static json_t *
-explain(
-    const struct policy_json_question *question, const struct policy *section, struct arena *arena)
+explain(const struct policy_json_question *question, const struct policy *section,
+    struct arena *arena, struct buf *trace)
 {
     const enum policy_subject subject = question->subject;
     const enum policy_direction direction = question->direction;
@@ -255,13 +266,13 @@ explain(
     add_actions(json, &(const struct decided){
                           accepted ? policy_rule_actions(section, direction, verdict.rule) : &none,
                           subject, direction, is_called });
-    (void)json_object_set_new(
-        json, "trace", describe_trace(section, &source, direction, &explanation));
+    write_trace(trace, section, &source, direction, &explanation);
     return json;
 }
 
 json_t *
-policy_json_explain(const struct policy_json_question *question, struct arena *arena)
+policy_json_explain_apart(
+    const struct policy_json_question *question, struct arena *arena, struct buf *trace)
 {
     struct policy_overlay *overlay;
     struct policy *policy = NULL;
@@ -270,10 +281,26 @@ policy_json_explain(const struct policy_json_question *question, struct arena *a
                                question->is_of_bridge ? question->loaded->policy
                                                       : policy_yaml_judged(question->loaded),
                                &policy)
-                       ? explain(question, policy_section(policy, question->subject), arena)
+                       ? explain(question, policy_section(policy, question->subject), arena, trace)
                        : NULL;
     policy_unref(policy);
     policy_overlay_unref(overlay);
+    return json;
+}
+
+json_t *
+policy_json_explain(const struct policy_json_question *question, struct arena *arena)
+{
+    struct buf trace;
+    buf_init(&trace, arena->mem, SIZE_MAX / 2);
+    json_t *json = policy_json_explain_apart(question, arena, &trace);
+    if (json != NULL &&
+        json_object_set_new(json, "trace",
+            json_loadb((const char *)trace.data, trace.size, JSON_ALLOW_NUL, NULL)) != 0) {
+        json_decref(json);
+        json = NULL;
+    }
+    buf_destroy(&trace);
     return json;
 }
 

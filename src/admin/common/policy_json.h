@@ -34,6 +34,10 @@ struct policy_json_question {
 /* The verdict and the rules that were tried, as ctl/common/ctl_explanation.h describes them. NULL: no memory. */
 json_t *policy_json_explain(const struct policy_json_question *question, struct arena *arena);
 
+/* The same, but "trace" replaces the text of `trace`. It has an item for each rule, and a tree of 10,000 would hold up a bridge. */
+json_t *policy_json_explain_apart(
+    const struct policy_json_question *question, struct arena *arena, struct buf *trace);
+
 /* The texts of a policy file as {"text", "includes": [{"path", "text"}]}. */
 json_t *policy_source_json(const struct policy_yaml *loaded);
 

@@ -10,6 +10,7 @@
 #include "policy/pattern.h"
 
 struct question {
+    struct admin_stream stream;
     const struct admin_bridge *admin;
     uint32_t link;
     enum policy_direction direction;
@@ -18,11 +19,14 @@ struct question {
     struct span path[PATH_COUNT_MAX]; /* of a bare name, the origin first */
     uint32_t path_count;
     uint64_t assume; /* 1: a function that does not exist is judged by its name */
-    struct now now;
-    const struct policy_yaml *loaded; /* of the link; NULL: it has no policy */
+    bool is_known;   /* the tables have the function; else only the name is judged */
+    uint64_t cursor; /* in the link's services or imports */
+    const struct policy_yaml *loaded; /* of the link, during a step; NULL: it has no policy */
+    struct policy_yaml *parsed;       /* owned: that of a compacted file, for all steps */
+    struct mem parsed_mem;
     struct mem mem;
-    struct arena arena;
-    json_t *list;
+    struct arena arena; /* for one explanation, like `trace` */
+    struct buf trace;
     json_t *notes;
 };
 
@@ -91,14 +95,13 @@ static void
 explain(struct question *question, const struct subject *subject)
 {
     const struct policy_json_question asked = { question->loaded, question->about,
-        question->direction, subject->in, question->now.wall,
+        question->direction, subject->in, question->stream.now.wall,
         admin_unshares_of_link(question->admin, session_id_link(question->link)), true };
-    json_t *json =
-        question->loaded != NULL
-            ? policy_json_explain(&asked, &question->arena)
-            : json_pack("{s:s,s:s,s:s,s:n,s:b,s:n,s:n,s:n,s:[]}", "action", "reject", "rule",
-                  "default", "reason", "the link has no policy: nothing passes", "advertisement",
-                  "merge", false, "limits", "weight", "compression", "trace");
+    json_t *json = question->loaded != NULL
+                       ? policy_json_explain_apart(&asked, &question->arena, &question->trace)
+                       : json_pack("{s:s,s:s,s:s,s:n,s:b,s:n,s:n,s:n}", "action", "reject", "rule",
+                             "default", "reason", "the link has no policy: nothing passes",
+                             "advertisement", "merge", false, "limits", "weight", "compression");
     if (question->about == POLICY_FUNCTIONS) {
         (void)json_object_set_new(json, "state", json_string(subject->state));
         (void)json_object_set_new(
@@ -121,35 +124,29 @@ explain(struct question *question, const struct subject *subject)
         admin_bridge_describe_share(
             question->admin, subject->import, UINT64_C(1) << subject->class_index, json);
     }
-    (void)json_array_append_new(question->list, json);
+    struct json_writer *out = &question->stream.json;
+    json_begin_object(out);
+    admin_stream_add_members(&question->stream, json);
+    json_put_raw(out, "trace",
+        question->loaded != NULL && question->trace.size > 0 ? buf_span(&question->trace)
+                                                             : SPAN("[]"));
+    json_end_object(out);
+    out->buf->overflowed |= question->trace.overflowed;
     arena_reset(&question->arena);
 }
 
-/* By the name in our cluster, or the one that it leaves under. */
 static void
-explain_exports(struct question *question)
+explain_export(struct question *question, const struct rib_service_view *view)
 {
-    const struct rib *rib = bridge_rib(question->admin->bridge);
-    struct rib_service_view view;
-    uint64_t cursor = 0;
-    while (rib_each_service(rib, session_id_link(question->link), &cursor, &view)) {
-        bool named =
-            span_equal(view.facts.identity.name,
-                spelling_bare(view.facts.namespace, question->function)) ||
-            (view.exported != NULL &&
-                span_equal(identity_name(view.exported->out.identity), question->function));
-        const struct subject subject = {
-            .in = &view.facts,
-            .state = view.exported != NULL ? "exported" : "denied",
-            .state_reason = view.exported != NULL ? NULL : prune_reason_name(view.reason),
-            .state_text = view.exported != NULL ? SPAN_NONE : view.rule_reason,
-        };
-        if (named) {
-            explain(question, &subject);
-        }
-        if (named && view.exported != NULL && rib_export_is_incomplete(view.exported)) {
-            note_many_classes(question, "The function has more classes than its route can list.");
-        }
+    const struct subject subject = {
+        .in = &view->facts,
+        .state = view->exported != NULL ? "exported" : "denied",
+        .state_reason = view->exported != NULL ? NULL : prune_reason_name(view->reason),
+        .state_text = view->exported != NULL ? SPAN_NONE : view->rule_reason,
+    };
+    explain(question, &subject);
+    if (view->exported != NULL && rib_export_is_incomplete(view->exported)) {
+        note_many_classes(question, "The function has more classes than its route can list.");
     }
 }
 
@@ -191,20 +188,102 @@ explain_classes(struct question *question, const struct rib_import *import)
     }
 }
 
-static void
-explain_imports(struct question *question)
+/* One version of the function, or one route of it. */
+struct entry {
+    const struct rib_import *import; /* NULL: it is an export */
+    struct rib_service_view view;
+};
+
+/* false: the link has no further one. */
+static bool
+find_entry(const struct question *question, uint64_t *cursor, struct entry *entry)
 {
     const struct rib *rib = bridge_rib(question->admin->bridge);
-    const struct rib_import *import;
+    entry->import = NULL;
+    if (question->direction == POLICY_EXPORT) {
+        return rib_each_service_named(
+            rib, session_id_link(question->link), question->function, cursor, &entry->view);
+    }
     struct spelling_room room;
     const struct span other = spelling_other(rib_namespace(rib), question->function, &room);
-    uint64_t cursor = 0;
-    while ((import = rib_each_import(rib, question->link, &cursor)) != NULL) {
-        if (has_name(import, question->function) || has_name(import, other)) {
-            explain_classes(question, import);
-        }
+    do {
+        entry->import = rib_each_import(rib, question->link, cursor);
+    } while (entry->import != NULL && !has_name(entry->import, question->function) &&
+             !has_name(entry->import, other));
+    return entry->import != NULL;
+}
+
+static void
+explain_name(struct question *question)
+{
+    struct bridge *bridge = question->admin->bridge;
+    struct advertisement named = policy_test_advertisement(question->function);
+    named.origin = question->path[0];
+    named.path = (struct text_list){ question->path, question->path_count };
+    if (question->about == POLICY_FUNCTIONS && question->direction == POLICY_EXPORT) {
+        named = policy_as_registered(&named, rib_namespace(bridge_rib(bridge)));
+    }
+    explain(
+        question, &(struct subject){ .in = &named, .state = "absent", .state_reason = "absent" });
+    if (bridge_blocks_path(bridge, &named.path)) {
+        add_note(question, "blocked_path",
+            &(struct reason){ "It does not cross, because its path has a blocked federation." });
     }
 }
+
+/* Set `loaded`. A reload between two steps may have freed the policy in use. false: no memory. */
+static bool
+open_policy(struct question *question)
+{
+    const struct policy_file *file = policy_store_in_use(question->admin->policies)
+                                         ->set.of_link[session_id_link(question->link)];
+    struct policy_yaml *whole = question->parsed;
+    if (whole == NULL && file != NULL) {
+        whole = policy_file_open(file, &question->parsed_mem);
+        question->parsed = whole == file->loaded ? NULL : whole;
+    }
+    question->loaded = whole;
+    return whole != NULL || file == NULL;
+}
+
+/* Explain one entry. */
+static bool
+step(void *state)
+{
+    struct question *question = state;
+    const struct bridge *bridge = question->admin->bridge;
+    struct entry entry;
+    if (bridge_link_is_there(bridge, session_id_link(question->link)) &&
+        bridge_has_session(bridge, question->link)) {
+        if (!open_policy(question)) {
+            admin_stream_add(&question->stream, NULL);
+        } else if (!question->is_known) {
+            explain_name(question);
+        } else if (find_entry(question, &question->cursor, &entry)) {
+            if (entry.import != NULL) {
+                explain_classes(question, entry.import);
+            } else {
+                explain_export(question, &entry.view);
+            }
+            return true;
+        }
+    }
+    return admin_stream_end_list(&question->stream, json_pack("{s:O}", "notes", question->notes));
+}
+
+static void
+release(void *state)
+{
+    struct question *question = state;
+    if (question->parsed != NULL) {
+        policy_yaml_free(question->parsed);
+    }
+    buf_destroy(&question->trace);
+    arena_destroy(&question->arena);
+    json_decref(question->notes);
+}
+
+/* ---- The request ---- */
 
 /* Append a federation to the path. false: answered with 400. */
 static bool
@@ -288,65 +367,55 @@ read_question(struct question *question, const struct admin_call *call)
     return admin_query_number(call, "assume", 1, &question->assume) && read_path(question, call);
 }
 
+static void
+begin_answer(const struct question *asked, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = asked->admin;
+    struct question *question = admin_stream_create(admin, call, sizeof(*question), step);
+    if (question == NULL) {
+        return;
+    }
+    const struct admin_stream stream = question->stream;
+    *question = *asked;
+    question->stream = stream;
+    question->stream.release = release;
+    question->function = admin_stream_copy(&question->stream, asked->function);
+    for (uint32_t i = 0; i < asked->path_count; i++) {
+        question->path[i] = admin_stream_copy(&question->stream, asked->path[i]);
+    }
+    question->notes = json_array();
+    mem_init(&question->mem, YAML_MEMORY_MAX);
+    arena_init(&question->arena, &question->mem);
+    buf_init(&question->trace, &question->mem, YAML_MEMORY_MAX);
+    const struct bridge_link_stats session = bridge_session_stats(admin->bridge, asked->link);
+    admin_stream_begin_list(&question->stream,
+        json_pack("{s:o,s:o,s:o,s:s}", policy_subject_noun(asked->about),
+            admin_text(asked->function), "link", admin_bridge_session_name(admin, asked->link),
+            "link_closed", admin_bridge_describe_closed(&session), "direction",
+            admin_bridge_direction(asked->direction)),
+        "explanations");
+}
+
 void
 admin_policy_serve_explain(void *self, const struct admin_call *call)
 {
-    const struct admin_bridge *admin = self;
-    struct question question = { .admin = admin, .now = call->now };
+    struct question question = { .admin = self };
     if (!read_question(&question, call)) {
         return;
     }
-    const struct policy_file *file =
-        policy_store_in_use(admin->policies)->set.of_link[session_id_link(question.link)];
-    struct mem policy_mem;
-    struct policy_yaml *whole = file == NULL ? NULL : policy_file_open(file, &policy_mem);
-    if (file != NULL && whole == NULL) {
-        admin_reply_error(call->response, 500, "no memory");
+    struct entry entry;
+    uint64_t cursor = 0;
+    question.is_known =
+        question.about == POLICY_FUNCTIONS && find_entry(&question, &cursor, &entry);
+    /* Any topic may be published at any time, so its name need not be known. */
+    if (question.is_known || question.about != POLICY_FUNCTIONS || question.assume == 1) {
+        begin_answer(&question, call);
         return;
     }
-    question.loaded = whole;
-    question.list = json_array();
-    question.notes = json_array();
-    mem_init(&question.mem, YAML_MEMORY_MAX);
-    arena_init(&question.arena, &question.mem);
-    if (question.about == POLICY_FUNCTIONS) {
-        (question.direction == POLICY_EXPORT ? explain_exports : explain_imports)(&question);
-    }
-    /* Any topic may be published at any time, so the name need not be known. */
-    if (question.about != POLICY_FUNCTIONS ||
-        (question.assume == 1 && json_array_size(question.list) == 0)) {
-        struct advertisement named = policy_test_advertisement(question.function);
-        named.origin = question.path[0];
-        named.path = (struct text_list){ question.path, question.path_count };
-        if (question.about == POLICY_FUNCTIONS && question.direction == POLICY_EXPORT) {
-            named = policy_as_registered(&named, rib_namespace(bridge_rib(admin->bridge)));
-        }
-        explain(&question,
-            &(struct subject){ .in = &named, .state = "absent", .state_reason = "absent" });
-        if (bridge_blocks_path(admin->bridge, &named.path)) {
-            add_note(&question, "blocked_path",
-                &(struct reason){
-                    "It does not cross, because its path has a blocked federation." });
-        }
-    }
-    policy_file_close(file, whole);
-    arena_destroy(&question.arena);
-    if (json_array_size(question.list) == 0) {
-        json_decref(question.list);
-        json_decref(question.notes);
-        admin_reply_error(call->response, 404,
-            question.direction == POLICY_EXPORT
-                ? "the cluster has no function of this name; for one that does not exist see "
-                  "mpregctl policy explain"
-                : "the partner announced no function of this name; for one that does not exist see "
-                  "mpregctl policy explain");
-        return;
-    }
-    const struct bridge_link_stats session = bridge_session_stats(admin->bridge, question.link);
-    admin_reply_json(call->response,
-        json_pack("{s:o,s:o,s:o,s:s,s:o,s:o}", policy_subject_noun(question.about),
-            admin_text(question.function), "link", admin_bridge_session_name(admin, question.link),
-            "link_closed", admin_bridge_describe_closed(&session), "direction",
-            admin_bridge_direction(question.direction), "explanations", question.list, "notes",
-            question.notes));
+    admin_reply_error(call->response, 404,
+        question.direction == POLICY_EXPORT
+            ? "the cluster has no function of this name; for one that does not exist see "
+              "mpregctl policy explain"
+            : "the partner announced no function of this name; for one that does not exist see "
+              "mpregctl policy explain");
 }

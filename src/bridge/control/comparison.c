@@ -18,6 +18,11 @@ compare(const struct walk *walk, const struct advertisement *facts)
 {
     const struct rib_comparer *comparer = &walk->comparer;
     struct policy_verdict today;
+    if (walk->result.only_unshared &&
+        !policy_overlay_mentions(comparer->in_use, comparer->direction, facts) &&
+        !policy_overlay_mentions(comparer->wanted, comparer->direction, facts)) {
+        return;
+    }
     if (policy_evaluate(comparer->in_use, comparer->direction, facts, comparer->now,
             comparer->scratch, &today) != POLICY_OUT_OF_MEMORY) {
         rib_count_difference(walk->result.counted, walk->result.kept, comparer->direction, &today,
@@ -74,10 +79,10 @@ static void
 compare_exports(const struct walk *walk)
 {
     const struct span partner = link_federation(bridge_link(walk->bridge, walk->link));
-    struct rib_service_view view;
-    for (uint64_t cursor = 0; rib_each_service(walk->bridge->rib, walk->link, &cursor, &view);) {
-        if (!text_list_has(&view.facts.path, partner)) {
-            compare(walk, &view.facts);
+    struct advertisement facts;
+    for (size_t cursor = 0; rib_each_facts(walk->bridge->rib, walk->link, &cursor, &facts);) {
+        if (!text_list_has(&facts.path, partner)) {
+            compare(walk, &facts);
         }
     }
 }
@@ -150,12 +155,14 @@ bridge_preview_overlay(struct bridge *bridge, uint32_t link, struct policy_overl
     if (!policy_overlay_apply(overlay, rib_policy(bridge->rib, link), &wanted)) {
         return false;
     }
+    /* Only a guard needs the number of the names that stay. */
+    const uint32_t percent = policy_settings(wanted)->withdraw_max_percent;
     for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
         struct rib_comparison *counted = &preview->sections[subject];
         comparison_run(bridge, link, subject, wanted, bridge->now.wall,
-            (struct comparison_result){ counted, arena });
-        preview->needs_force |=
-            comparison_exceeds(counted, policy_settings(wanted)->withdraw_max_percent, &direction);
+            (struct comparison_result){
+                .counted = counted, .kept = arena, .only_unshared = percent == 100 });
+        preview->needs_force |= comparison_exceeds(counted, percent, &direction);
     }
     policy_unref(wanted);
     return true;

@@ -9,6 +9,8 @@
 struct comparison_result {
     struct rib_comparison *counted;
     struct arena *kept;
+    bool
+        only_unshared; /* the policies have one base, and other names than those of their overlays are not counted */
 };
 
 /* Compare the present names of one subject with what `wanted`, a whole policy, makes of them. */

@@ -118,7 +118,8 @@ compare_section(struct bridge *bridge, uint32_t link, enum policy_subject subjec
     if (reload->sections != NULL) {
         comparison_run(bridge, link, subject, reload->wanted[link], now,
             (struct comparison_result){
-                &reload->sections[link * POLICY_SUBJECT_COUNT + subject], &reload->differences });
+                .counted = &reload->sections[link * POLICY_SUBJECT_COUNT + subject],
+                .kept = &reload->differences });
     }
 }
 

@@ -776,6 +776,12 @@ struct rib_service_view {
 };
 bool rib_each_service(
     const struct rib *rib, uint32_t link, uint64_t *cursor, struct rib_service_view *view);
+/* Only their facts, which needs no evaluation. The tables must not change during the walk. */
+bool rib_each_facts(
+    const struct rib *rib, uint32_t link, size_t *cursor, struct advertisement *facts);
+/* Only those that have this name in our cluster, in either spelling, or leave under it. */
+bool rib_each_service_named(const struct rib *rib, uint32_t link, struct span name,
+    uint64_t *cursor, struct rib_service_view *view);
 /* Only those that the link's export policy denies. */
 bool rib_each_denied(
     const struct rib *rib, uint32_t link, uint64_t *cursor, struct rib_service_view *view);

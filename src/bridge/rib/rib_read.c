@@ -194,15 +194,34 @@ rib_each_export(const struct rib *rib, uint32_t link, uint64_t *cursor)
     return exported;
 }
 
+static bool
+is_judged(const struct rib *rib, uint32_t link, const struct rib_service *service)
+{
+    return rib_flag_get(&rib->links[link], RIB_DENIED, service) ||
+           rib_slot_find(rib, link, service) != NULL;
+}
+
 bool
 rib_each_service(
     const struct rib *rib, uint32_t link, uint64_t *cursor, struct rib_service_view *view)
 {
     struct rib_service *service;
     while ((service = map_scan(&rib->services, cursor)) != NULL) {
-        if (rib_flag_get(&rib->links[link], RIB_DENIED, service) ||
-            rib_slot_find(rib, link, service) != NULL) {
+        if (is_judged(rib, link, service)) {
             *view = rib_view_service(rib, link, service);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+rib_each_facts(const struct rib *rib, uint32_t link, size_t *cursor, struct advertisement *facts)
+{
+    const struct rib_service *service;
+    while ((service = map_next(&rib->services, cursor)) != NULL) {
+        if (is_judged(rib, link, service)) {
+            *facts = kept_view(&service->facts);
             return true;
         }
     }
@@ -257,6 +276,24 @@ exported_as(
     const struct rib_export *exported = rib_service_export(rib, link, service);
     return exported != NULL && span_equal(identity_name(exported->out.identity), name) ? exported
                                                                                        : NULL;
+}
+
+bool
+rib_each_service_named(const struct rib *rib, uint32_t link, struct span name, uint64_t *cursor,
+    struct rib_service_view *view)
+{
+    struct rib_service *service;
+    while ((service = map_scan(&rib->services, cursor)) != NULL) {
+        const bool is_denied = rib_flag_get(&rib->links[link], RIB_DENIED, service);
+        const struct span bare = spelling_bare(kept_attributes(&service->facts)->namespace, name);
+        if (span_equal(identity_name(service->facts.identity), bare)
+                ? is_judged(rib, link, service)
+                : !is_denied && exported_as(rib, link, service, name) != NULL) {
+            *view = rib_view_service(rib, link, service);
+            return true;
+        }
+    }
+    return false;
 }
 
 const struct rib_export *

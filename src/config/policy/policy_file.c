@@ -219,7 +219,12 @@ copy_list(struct policy_yaml *compact, struct text_list *list, const struct yaml
 void
 policy_file_compact(struct policy_file *file, size_t size_max)
 {
-    if (file == NULL || file->loaded->file == NULL || file->size > size_max) {
+    if (file == NULL || file->loaded->file == NULL) {
+        return;
+    }
+    /* `explain` asks each link in turn, so it would parse the file once for each. */
+    const uint32_t link_count = file->loaded->links.count + file->loaded->link_federations.count;
+    if (file->size > size_max / (link_count > 0 ? link_count : 1)) {
         return;
     }
     struct yaml_doc *doc = yaml_doc_copy_source(file->loaded->doc);

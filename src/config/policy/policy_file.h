@@ -63,7 +63,7 @@ const char *policy_digest(const struct policy_file *file);
 bool policy_file_is_current(const struct policy_file *file);
 
 /*
- * Free the parsed form, which is most of a file's memory, unless the file is NULL or takes more than `size_max`. `loaded` keeps
+ * Free the parsed form, which is most of a file's memory, unless the file is NULL or its size times its links is above `size_max`. `loaded` keeps
  * the policy, the texts, the name, the federation, the links and the counts of tests, asserts and function rules. The file was loaded with the process's environment.
  */
 void policy_file_compact(struct policy_file *file, size_t size_max);
