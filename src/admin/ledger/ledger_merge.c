@@ -230,41 +230,39 @@ find_or_add_row(json_t *rows, const json_t *row, bool is_function)
     return sum;
 }
 
-static void
-add_rows(json_t *sum, const json_t *part, const char *list, bool is_function)
+bool
+ledger_merge_add(json_t *sum, const json_t *part, size_t index)
 {
-    if (json_object_get(sum, list) == NULL) {
-        (void)json_object_set_new(sum, list, json_object());
-    }
-    double seconds = fmax(get_real(part, "seconds"), 1);
-    for (size_t i = 0; i < json_array_size(json_object_get(part, list)); i++) {
-        const json_t *row = json_array_get(json_object_get(part, list), i);
-        const json_t *errors = json_object_get(row, "errors");
-        json_t *to = find_or_add_row(json_object_get(sum, list), row, is_function);
-        add_count(to, row, "calls");
-        add_count(to, row, "failed");
-        add_count(to, row, "refused");
-        (void)json_object_set_new(to, "calls_per_second",
-            json_real(
-                get_real(to, "calls_per_second") + (double)get_count(row, "calls") / seconds));
-        add_latency(to, row);
-        if (is_function) {
-            add_state(to, row);
-        }
-        for (size_t at = 0; at < json_array_size(errors); at++) {
-            add_error(json_object_get(to, "errors"), json_array_get(errors, at));
-        }
-    }
-}
-
-void
-ledger_merge_add(json_t *sum, const json_t *part)
-{
-    add_rows(sum, part, "functions", true);
-    add_rows(sum, part, "links", false);
+    const size_t function_count = json_array_size(json_object_get(part, "functions"));
+    const bool is_function = index < function_count;
+    const char *list = is_function ? "functions" : "links";
+    const json_t *row =
+        json_array_get(json_object_get(part, list), is_function ? index : index - function_count);
     if (json_is_true(json_object_get(part, "more"))) {
         (void)json_object_set_new(sum, "more", json_true());
     }
+    if (row == NULL) {
+        return false;
+    }
+    if (json_object_get(sum, list) == NULL) {
+        (void)json_object_set_new(sum, list, json_object());
+    }
+    const double seconds = fmax(get_real(part, "seconds"), 1);
+    const json_t *errors = json_object_get(row, "errors");
+    json_t *to = find_or_add_row(json_object_get(sum, list), row, is_function);
+    add_count(to, row, "calls");
+    add_count(to, row, "failed");
+    add_count(to, row, "refused");
+    (void)json_object_set_new(to, "calls_per_second",
+        json_real(get_real(to, "calls_per_second") + (double)get_count(row, "calls") / seconds));
+    add_latency(to, row);
+    if (is_function) {
+        add_state(to, row);
+    }
+    for (size_t at = 0; at < json_array_size(errors); at++) {
+        add_error(json_object_get(to, "errors"), json_array_get(errors, at));
+    }
+    return true;
 }
 
 /* The state counts most, then the share of errors in percent, then the calls. */
@@ -281,18 +279,18 @@ count_errors(const json_t *row)
     return get_count(row, "failed") + get_count(row, "refused");
 }
 
+struct ordered_row {
+    uint64_t rank;
+    const char *function;
+    json_t *row;
+};
+
 static int
 compare_rows(const void *left, const void *right)
 {
-    const json_t *rows[] = { *(const json_t *const *)left, *(const json_t *const *)right };
-    uint64_t ranks[COUNT_OF(rows)];
-    for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        ranks[i] = ledger_merge_rank(
-            admin_get_text(rows[i], "state"), count_errors(rows[i]), get_count(rows[i], "calls"));
-    }
-    return ranks[0] == ranks[1]  ? compare_texts(rows[0], rows[1], "function")
-           : ranks[0] > ranks[1] ? -1
-                                 : 1;
+    const struct ordered_row *a = left;
+    const struct ordered_row *b = right;
+    return a->rank == b->rank ? strcmp(a->function, b->function) : a->rank > b->rank ? -1 : 1;
 }
 
 /* The latest first. A function has only a few types, so they are sorted by insertion. */
@@ -311,10 +309,20 @@ sort_errors(json_t *errors)
     }
 }
 
-static json_t *
-finish_rows(json_t *rows, size_t limit)
+void
+ledger_merge_finish_row(json_t *row)
 {
-    json_t **sorted = calloc(json_object_size(rows) + 1, sizeof(json_t *));
+    double calls = (double)get_count(row, "calls");
+    (void)json_object_set_new(
+        row, "success_ratio", ratio_or_null(fmax(calls - (double)count_errors(row), 0), calls));
+    finish_latency(row);
+    sort_errors(json_object_get(row, "errors"));
+}
+
+static json_t *
+order_rows(json_t *rows, size_t limit)
+{
+    struct ordered_row *sorted = calloc(json_object_size(rows) + 1, sizeof(*sorted));
     size_t count = 0;
     const char *key = NULL;
     json_t *row = NULL;
@@ -323,31 +331,28 @@ finish_rows(json_t *rows, size_t limit)
     }
     json_object_foreach(rows, key, row)
     {
-        sorted[count++] = row;
+        const uint64_t rank = ledger_merge_rank(
+            admin_get_text(row, "state"), count_errors(row), get_count(row, "calls"));
+        sorted[count++] = (struct ordered_row){ rank, admin_get_text(row, "function"), row };
     }
-    qsort((void *)sorted, count, sizeof(json_t *), compare_rows);
+    qsort(sorted, count, sizeof(*sorted), compare_rows);
     json_t *list = json_array();
     for (size_t i = 0; i < count && i < limit; i++) {
-        double calls = (double)get_count(sorted[i], "calls");
-        (void)json_object_set_new(sorted[i], "success_ratio",
-            ratio_or_null(fmax(calls - (double)count_errors(sorted[i]), 0), calls));
-        finish_latency(sorted[i]);
-        sort_errors(json_object_get(sorted[i], "errors"));
-        (void)json_array_append(list, sorted[i]);
+        (void)json_array_append(list, sorted[i].row);
     }
-    free((void *)sorted);
+    free(sorted);
     return list;
 }
 
 json_t *
-ledger_merge_finish(json_t *sum, size_t limit)
+ledger_merge_order(json_t *sum, size_t limit)
 {
     json_t *functions = json_object_get(sum, "functions");
     json_t *links = json_object_get(sum, "links");
     bool has_more = json_is_true(json_object_get(sum, "more")) ||
                     json_object_size(functions) > limit || json_object_size(links) > limit;
-    json_t *answer = json_pack("{s:o,s:o,s:b}", "functions", finish_rows(functions, limit),
-        "partners", finish_rows(links, limit), "more", has_more);
+    json_t *answer = json_pack("{s:o,s:o,s:b}", "functions", order_rows(functions, limit),
+        "partners", order_rows(links, limit), "more", has_more);
     json_decref(sum);
     return answer;
 }

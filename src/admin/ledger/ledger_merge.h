@@ -15,11 +15,17 @@
 json_t *ledger_merge_buckets(void);
 void ledger_merge_add_buckets(json_t *buckets, const struct latency *latency);
 
-/* Add a bridge's part to `sum`, which begins as an empty object. Rows are matched by federation, direction and function. */
-void ledger_merge_add(json_t *sum, const json_t *part);
+/*
+ * Add the row `index` of a bridge's part to `sum`, which begins as an empty object. The links count after the functions. Rows are
+ * matched by federation, direction and function. false: the part has no such row.
+ */
+bool ledger_merge_add(json_t *sum, const json_t *part, size_t index);
 
 /* The answer: "functions" and "partners" with up to `limit` rows each, the worst first, and "more". Takes `sum`. */
-json_t *ledger_merge_finish(json_t *sum, size_t limit);
+json_t *ledger_merge_order(json_t *sum, size_t limit);
+
+/* Each of those rows still needs this, which replaces its histograms by the figures. */
+void ledger_merge_finish_row(json_t *row);
 
 /* The order of rows is by this number, the highest first. `state` may be NULL. */
 uint64_t ledger_merge_rank(const char *state, uint64_t errors, uint64_t calls);

@@ -8,7 +8,7 @@
 #include "admin/store/admin_state_parts.h"
 #include "config/config_common.h"
 
-/* The answer is built in one step of the loop, so its size is limited. */
+/* The rows of all siblings are in memory together, so their number is limited. */
 #define ROWS_DEFAULT 200u
 #define ROWS_MAX     1000u
 
@@ -20,21 +20,34 @@ struct asked_sibling {
     struct sibling_request request;
 };
 
+/* A step handles one row of its stage. */
+enum stage {
+    STAGE_OWN_PART = 0,
+    STAGE_MERGE,
+    STAGE_FUNCTIONS, /* these two write the lists of the answer */
+    STAGE_PARTNERS,
+};
+
 struct gathering {
-    struct http_stream http;
+    struct admin_stream stream;
     struct admin_bridge *admin;
-    struct ledger_request request;
+    bool is_for_sibling; /* the answer is the own part, and not a sum */
+    enum stage stage;
+    size_t row; /* the next one, in `part` or in the list that is being written */
+    struct ledger_part own;
+    json_t *part;             /* that is being merged; or NULL */
     struct admin_token token; /* of the client, without its text; a sibling needs its name */
     json_t *sum;
+    json_t *answer;
     json_t *bridges;
     size_t count;
     struct asked_sibling siblings[ADMIN_SIBLINGS_MAX];
 };
 
 static void
-release(struct http_stream *http)
+release(void *state)
 {
-    struct gathering *gathering = CONTAINER_OF(http, struct gathering, http);
+    struct gathering *gathering = state;
     for (size_t i = 0; i < gathering->count; i++) {
         sibling_request_end(&gathering->siblings[i].request);
         json_decref(gathering->siblings[i].url);
@@ -42,18 +55,20 @@ release(struct http_stream *http)
     }
     json_decref(gathering->sum);
     json_decref(gathering->bridges);
-    free(gathering);
+    json_decref(gathering->part);
+    json_decref(gathering->answer);
+    ledger_part_end(&gathering->own);
 }
 
 static void
 ask(struct gathering *gathering, struct asked_sibling *sibling)
 {
     struct reason query;
-    reason_set(&query, "limit=%zu&federation=%s", gathering->request.limit,
-        gathering->request.federation.text);
+    reason_set(&query, "limit=%zu&federation=%s", gathering->own.request.limit,
+        gathering->own.request.federation.text);
     const struct http_request http = { .query = span_from_text(query.text) };
     const struct admin_call call = { .request = &http,
-        .token = gathering->request.shows_messages ? &gathering->token : NULL };
+        .token = gathering->own.request.shows_messages ? &gathering->token : NULL };
     sibling_request_begin(&sibling->request, &gathering->admin->siblings.channel,
         json_string_value(sibling->url), SPAN("/v1/ledger"), &call);
     sibling->request.deadline = instant_after(admin_now(gathering->admin).mono, SIBLING_TIMEOUT_NS);
@@ -81,7 +96,7 @@ take_answer(struct gathering *gathering, struct asked_sibling *sibling)
     json_t *part = fault.text[0] != '\0' ? NULL : admin_parse(buf_span(&sibling->request.message));
     sibling_request_end(&sibling->request);
     if (json_is_array(json_object_get(part, "functions"))) {
-        ledger_merge_add(gathering->sum, part);
+        gathering->part = json_incref(part);
         (void)json_object_set_new(sibling->status, "has_ledger", json_true());
     } else {
         (void)json_object_set_new(sibling->status, "error",
@@ -183,40 +198,108 @@ mark_gone(struct record *record, const json_t *rows)
     }
 }
 
+/* Take the answer of one sibling that has ended. false: none is awaited any more. */
 static bool
-send_sum(struct http_stream *http, struct buf *body)
+await_sibling(struct gathering *gathering)
 {
-    struct gathering *gathering = CONTAINER_OF(http, struct gathering, http);
     bool is_waiting = false;
-    json_memory_begin_task();
     for (size_t i = 0; i < gathering->count; i++) {
         struct asked_sibling *sibling = &gathering->siblings[i];
         if (sibling->url != NULL &&
-            sibling_request_is_done(&sibling->request, admin_now(gathering->admin).mono)) {
+            sibling_request_is_done(&sibling->request, gathering->stream.now.mono)) {
             take_answer(gathering, sibling);
+            return true;
         }
         is_waiting = is_waiting || sibling->url != NULL;
     }
-    if (is_waiting && !json_memory_has_failed()) {
-        http->pause_ms = SIBLINGS_POLL_MS;
-        return true;
+    gathering->stream.http.pause_ms = is_waiting ? SIBLINGS_POLL_MS : 0;
+    return is_waiting;
+}
+
+/* false: all parts are in the sum. */
+static bool
+merge_next(struct gathering *gathering)
+{
+    if (gathering->part == NULL) {
+        return await_sibling(gathering);
     }
-    json_t *answer = ledger_merge_finish(gathering->sum, gathering->request.limit);
+    if (!ledger_merge_add(gathering->sum, gathering->part, gathering->row++)) {
+        json_decref(gathering->part);
+        gathering->part = NULL;
+        gathering->row = 0;
+    }
+    return true;
+}
+
+/* NULL: no memory. */
+static json_t *
+make_answer(struct gathering *gathering)
+{
+    if (gathering->is_for_sibling) {
+        return json_incref(gathering->own.json);
+    }
+    json_t *answer = ledger_merge_order(gathering->sum, gathering->own.request.limit);
     gathering->sum = NULL;
     mark_gone(gathering->admin->record, json_object_get(answer, "functions"));
     (void)json_object_set(answer, "bridges", gathering->bridges);
     (void)json_object_set_new(
-        answer, "has_messages", json_boolean(gathering->request.shows_messages));
-    body->overflowed |= !admin_dump(body, answer);
-    buf_add_u8(body, '\n');
-    return false;
+        answer, "has_messages", json_boolean(gathering->own.request.shows_messages));
+    return answer;
 }
 
-static json_t *
-describe_own_part(struct admin_bridge *admin, const struct ledger_request *request, struct now now)
+/* Write the next row of the answer's list. false: the list has ended, and is removed from the answer. */
+static bool
+write_next(struct gathering *gathering, const char *key)
 {
-    return admin->state == NULL ? json_pack("{s:[],s:[]}", "functions", "links")
-                                : ledger_part_describe(&admin->state->usage, request, now);
+    json_t *list = json_object_get(gathering->answer, key);
+    json_t *row = json_incref(json_array_get(list, gathering->row));
+    if (row == NULL) {
+        (void)json_object_del(gathering->answer, key);
+        gathering->row = 0;
+        return false;
+    }
+    (void)json_array_set_new(
+        list, gathering->row++, json_null()); /* so each is freed in its step */
+    if (!gathering->is_for_sibling) {
+        ledger_merge_finish_row(row);
+    }
+    admin_stream_add(&gathering->stream, row);
+    return true;
+}
+
+static bool
+step(void *state)
+{
+    struct gathering *gathering = state;
+    struct admin_stream *stream = &gathering->stream;
+    const char *partners = gathering->is_for_sibling ? "links" : "partners";
+    switch (gathering->stage) {
+    case STAGE_OWN_PART:
+        if (!ledger_part_step(&gathering->own, stream->now)) {
+            gathering->part = gathering->is_for_sibling ? NULL : json_incref(gathering->own.json);
+            gathering->stage = STAGE_MERGE;
+        }
+        break;
+    case STAGE_MERGE:
+        if (!merge_next(gathering)) {
+            gathering->answer = make_answer(gathering);
+            stream->json.buf->overflowed |= gathering->answer == NULL;
+            admin_stream_begin_list(stream, json_object(), "functions");
+            gathering->stage = STAGE_FUNCTIONS;
+        }
+        break;
+    case STAGE_FUNCTIONS:
+        if (!write_next(gathering, "functions")) {
+            json_end_array(&stream->json);
+            json_put_array(&stream->json, partners);
+            gathering->stage = STAGE_PARTNERS;
+        }
+        break;
+    case STAGE_PARTNERS:
+        return write_next(gathering, partners) ||
+               admin_stream_end_list(stream, json_incref(gathering->answer));
+    }
+    return true;
 }
 
 /* Siblings may name their links differently, so a link stands for its federation. false: answered with an error. */
@@ -255,27 +338,27 @@ admin_state_serve_ledger(void *self, const struct admin_call *call)
         .federation = federation,
         .shows_messages = admin_token_is_given(call->token) && admin->state != NULL &&
                           admin->state->usage.ledger.keeps_messages };
-    json_t *own = describe_own_part(admin, &request, call->now);
-    if (call->request->via != NULL) {
-        admin_reply_json(call->response, own);
+    struct gathering *gathering = admin_stream_create(self, call, sizeof(*gathering), step);
+    if (gathering == NULL) {
         return;
     }
-    struct gathering *gathering = admin_reply_later(call, sizeof(*gathering), send_sum, release);
-    if (gathering != NULL) {
-        gathering->admin = admin;
-        gathering->request = request;
-        gathering->sum = json_object();
-        gathering->bridges =
-            json_pack("[{s:o,s:b}]", "bridge", admin_text(admin->name), "has_ledger", true);
-        if (request.shows_messages) {
-            memcpy(gathering->token.name, call->token->name, sizeof(gathering->token.name));
-        }
-        ledger_merge_add(gathering->sum, own);
+    gathering->stream.release = release;
+    gathering->admin = admin;
+    gathering->is_for_sibling = call->request->via != NULL;
+    ledger_part_begin(
+        &gathering->own, admin->state == NULL ? NULL : &admin->state->usage, &request, call->now);
+    if (gathering->is_for_sibling) {
+        return;
     }
-    for (size_t i = 0; gathering != NULL && asks_siblings == 1 && i < ADMIN_SIBLINGS_MAX; i++) {
+    gathering->sum = json_object();
+    gathering->bridges =
+        json_pack("[{s:o,s:b}]", "bridge", admin_text(admin->name), "has_ledger", true);
+    if (request.shows_messages) {
+        memcpy(gathering->token.name, call->token->name, sizeof(gathering->token.name));
+    }
+    for (size_t i = 0; asks_siblings == 1 && i < ADMIN_SIBLINGS_MAX; i++) {
         if (admin->siblings.slots[i].entry != NULL) {
             add_sibling(gathering, admin->siblings.slots[i].entry);
         }
     }
-    json_decref(own);
 }

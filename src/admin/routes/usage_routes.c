@@ -3,7 +3,7 @@
 #include "admin/store/admin_state_parts.h"
 #include "admin/usage/usage_partner.h"
 
-static const struct usage_row *
+static struct usage_row *
 next_row(const struct admin_bridge *admin, uint64_t *cursor)
 {
     return admin->state == NULL ? NULL : map_scan(&admin->state->usage.rows, cursor);
@@ -115,40 +115,69 @@ find_busy_group(const struct usage *usage, struct usage_row *row, bool is_of_par
            usage_has_link(usage, row) && !usage_is_withdrawn(usage, row);
 }
 
+struct busiest {
+    struct admin_stream stream;
+    uint64_t cursor;
+    bool is_of_partners;
+    bool has_more;
+    json_t *list;                        /* the busiest first */
+    uint64_t recent_calls[BUSY_MAX + 1]; /* of its items */
+};
+
+static void
+add_busy(struct busiest *busiest, const struct usage_group *group)
+{
+    const struct usage_row *first = group->rows[0];
+    size_t at = json_array_size(busiest->list);
+    busiest->has_more |= at == BUSY_MAX;
+    for (; at > 0 && busiest->recent_calls[at - 1] < group->recent.calls; at--) {
+        busiest->recent_calls[at] = busiest->recent_calls[at - 1];
+    }
+    busiest->recent_calls[at] = group->recent.calls;
+    if (at < BUSY_MAX) {
+        (void)json_array_insert_new(busiest->list, at,
+            json_pack("{s:o,s:o,s:s,s:o}", "function", admin_text(first->key.function), "link",
+                admin_text(group->link), "direction", admin_bridge_direction(first->direction),
+                "calls", admin_u64(group->total_calls)));
+        (void)json_array_remove(busiest->list, BUSY_MAX);
+    }
+}
+
+static bool
+find_busiest(void *state)
+{
+    struct busiest *busiest = state;
+    const struct admin_bridge *admin = busiest->stream.admin;
+    struct usage_row *row = next_row(admin, &busiest->cursor);
+    struct usage_group group;
+    if (row == NULL) {
+        admin_stream_add(&busiest->stream,
+            json_pack("{s:O,s:b}", "functions", busiest->list, "more", busiest->has_more));
+        buf_add_u8(busiest->stream.json.buf, '\n');
+    } else if (find_busy_group(&admin->state->usage, row, busiest->is_of_partners, &group)) {
+        add_busy(busiest, &group);
+    }
+    return row != NULL;
+}
+
+static void
+release_busiest(void *state)
+{
+    json_decref(((struct busiest *)state)->list);
+}
+
 void
 admin_state_serve_busy(void *self, const struct admin_call *call)
 {
-    const struct admin_bridge *admin = self;
-    struct usage_group groups[BUSY_MAX + 1]; /* the busiest first */
-    struct usage_group group;
-    struct usage_row *row = NULL;
     bool is_of_partners;
-    bool has_more = false;
-    size_t count = 0;
-    size_t cursor = 0;
-    if (!admin_bridge_query_view(call, &is_of_partners)) {
-        return;
+    struct busiest *busiest = admin_bridge_query_view(call, &is_of_partners)
+                                  ? admin_stream_create(self, call, sizeof(*busiest), find_busiest)
+                                  : NULL;
+    if (busiest != NULL) {
+        busiest->stream.release = release_busiest;
+        busiest->is_of_partners = is_of_partners;
+        busiest->list = json_array();
     }
-    while (admin->state != NULL && (row = map_next(&admin->state->usage.rows, &cursor)) != NULL) {
-        if (find_busy_group(&admin->state->usage, row, is_of_partners, &group)) {
-            size_t at = count;
-            for (; at > 0 && groups[at - 1].recent.calls < group.recent.calls; at--) {
-                groups[at] = groups[at - 1];
-            }
-            groups[at] = group;
-            has_more |= count == BUSY_MAX;
-            count += count < BUSY_MAX;
-        }
-    }
-    json_t *list = json_array();
-    for (size_t i = 0; i < count; i++) {
-        const struct usage_row *first = groups[i].rows[0];
-        (void)json_array_append_new(list,
-            json_pack("{s:o,s:o,s:s,s:o}", "function", admin_text(first->key.function), "link",
-                admin_text(groups[i].link), "direction", admin_bridge_direction(first->direction),
-                "calls", admin_u64(groups[i].total_calls)));
-    }
-    admin_reply_json(call->response, json_pack("{s:o,s:b}", "functions", list, "more", has_more));
 }
 
 /* ---- Metrics ---- */

@@ -7,18 +7,20 @@
 #include "admin/usage/usage.h"
 #include "base/minmax.h"
 
+/* The row itself may be freed before its turn. */
 struct ranked_row {
     uint64_t rank;
-    const struct usage_row *row;
+    uint64_t since_ns;
+    struct span key;
 };
 
-/* Whether the function misses a rule with this condition; without such a rule, whether `status` deviates. */
 /* Why a function is not usual. Either may be NULL. */
 struct evidence {
     const struct baseline *baseline; /* that deviates */
     const struct config_alert *rule; /* that it misses */
 };
 
+/* Whether the function misses a rule with this condition; without such a rule, whether `status` deviates. */
 static bool
 is_unusual(const struct usage *usage, const struct usage_group *group, enum config_condition when,
     struct ledger_status status, struct evidence *evidence)
@@ -147,58 +149,107 @@ rank_of(const struct usage *usage, const struct usage_row *row, struct instant n
     return ledger_merge_rank(state_of(usage, &group, now, &evidence), errors, group.recent.calls);
 }
 
+/* Of equal ranks, the older row comes first. */
 static int
 compare_ranks(const void *left, const void *right)
 {
-    uint64_t a = ((const struct ranked_row *)left)->rank;
-    uint64_t b = ((const struct ranked_row *)right)->rank;
-    return (a < b) - (a > b);
+    const struct ranked_row *a = left;
+    const struct ranked_row *b = right;
+    const int64_t later_ns = (int64_t)(a->since_ns - b->since_ns);
+    return a->rank != b->rank ? (a->rank < b->rank) - (a->rank > b->rank)
+           : later_ns != 0    ? (later_ns > 0) - (later_ns < 0)
+                              : span_compare(a->key, b->key);
 }
 
-/* Add the list of one level to `part`. */
-static void
-add_list(json_t *part, struct usage *usage, enum usage_level level,
-    const struct ledger_request *request, struct now now)
+static bool
+is_wanted(const struct ledger_request *request, const struct usage_row *row)
 {
-    struct ranked_row *ranked = calloc(usage->rows.count + 1, sizeof(*ranked));
-    size_t count = 0;
-    if (ranked == NULL) {
-        json_memory_fail();
+    struct reason member;
+    if (row->level == USAGE_ROUTE || request->federation.text[0] == '\0') {
+        return row->level != USAGE_ROUTE;
+    }
+    reason_set(&member, ",\"federation\":\"%s\"", request->federation.text);
+    return memmem(row->key.text.data, row->key.text.size, member.text, strlen(member.text)) != NULL;
+}
+
+static void
+rank_next(struct ledger_part *part, struct instant now)
+{
+    const struct usage_row *row =
+        part->usage == NULL ? NULL : map_scan(&part->usage->rows, &part->cursor);
+    if (row == NULL) {
+        if (part->ranked.size > 0) {
+            qsort(part->ranked.data, part->ranked.size / sizeof(struct ranked_row),
+                sizeof(struct ranked_row), compare_ranks);
+        }
+        part->is_ranked = true;
+        part->cursor = 0;
         return;
     }
-    struct reason member;
-    reason_set(&member, ",\"federation\":\"%s\"", request->federation.text);
-    LIST_EACH (struct usage_row, row, &usage->all, in_all) {
-        bool is_wanted = row->level == level && (request->federation.text[0] == '\0' ||
-                                                    memmem(row->key.text.data, row->key.text.size,
-                                                        member.text, strlen(member.text)) != NULL);
-        uint64_t rank = is_wanted ? rank_of(usage, row, now.mono) : 0;
-        if (rank > 0) {
-            ranked[count++] = (struct ranked_row){ rank, row };
-        }
-    }
-    qsort(ranked, count, sizeof(*ranked), compare_ranks);
-    json_t *list = json_array();
-    for (size_t i = 0; i < count && i < request->limit; i++) {
-        struct usage_group group;
-        bool is_first = usage_group_of(usage, ranked[i].row, true, &group);
-        CHECK(is_first);
-        (void)json_array_append_new(
-            list, describe_group(usage, &group, request->shows_messages, now));
-    }
-    free(ranked);
-    (void)json_object_set_new(part, level == USAGE_LINK ? "links" : "functions", list);
-    if (count > request->limit) {
-        (void)json_object_set_new(part, "more", json_true());
+    const uint64_t rank = is_wanted(&part->request, row) ? rank_of(part->usage, row, now) : 0;
+    if (rank > 0) {
+        const struct ranked_row ranked = { rank, row->since_ns,
+            arena_copy(&part->keys, row->key.text) };
+        buf_add(&part->ranked, span_from(&ranked, sizeof(ranked)));
     }
 }
 
-json_t *
-ledger_part_describe(struct usage *usage, const struct ledger_request *request, struct now now)
+/* false: none is left. */
+static bool
+describe_next(struct ledger_part *part, struct now now)
 {
-    json_t *part = json_pack(
-        "{s:o}", "seconds", admin_seconds(instant_between(usage->period_start[0], now.mono)));
-    add_list(part, usage, USAGE_FUNCTION, request, now);
-    add_list(part, usage, USAGE_LINK, request, now);
-    return part;
+    struct ranked_row ranked;
+    struct usage_group group;
+    if (part->cursor == part->ranked.size) {
+        return false;
+    }
+    memcpy(&ranked, &part->ranked.data[part->cursor], sizeof(ranked));
+    part->cursor += sizeof(ranked);
+    const struct usage_row *row = usage_find(part->usage, ranked.key);
+    if (row == NULL) {
+        return true;
+    }
+    json_t *list = json_object_get(part->json, row->level == USAGE_LINK ? "links" : "functions");
+    if (json_array_size(list) == part->request.limit) {
+        (void)json_object_set_new(part->json, "more", json_true());
+    } else if (usage_group_of(part->usage, row, true, &group)) {
+        (void)json_array_append_new(
+            list, describe_group(part->usage, &group, part->request.shows_messages, now));
+    }
+    return true;
+}
+
+void
+ledger_part_begin(struct ledger_part *part, struct usage *usage,
+    const struct ledger_request *request, struct now now)
+{
+    *part = (struct ledger_part){ .usage = usage,
+        .request = *request,
+        .json = json_pack("{s:o*,s:[],s:[]}", "seconds",
+            usage == NULL ? NULL : admin_seconds(instant_between(usage->period_start[0], now.mono)),
+            "functions", "links") };
+    mem_init(&part->mem, SIZE_MAX);
+    buf_init(&part->ranked, &part->mem, SIZE_MAX / 2);
+    arena_init(&part->keys, &part->mem);
+}
+
+bool
+ledger_part_step(struct ledger_part *part, struct now now)
+{
+    if (part->is_ranked) {
+        return describe_next(part, now);
+    }
+    rank_next(part, now.mono);
+    if (part->mem.denied > 0) {
+        json_memory_fail();
+    }
+    return part->mem.denied == 0;
+}
+
+void
+ledger_part_end(struct ledger_part *part)
+{
+    json_decref(part->json);
+    buf_destroy(&part->ranked);
+    arena_destroy(&part->keys);
 }

@@ -155,6 +155,12 @@ assign_series(struct usage *usage, struct usage_row *row)
     }
 }
 
+struct usage_row *
+usage_find(const struct usage *usage, struct span key)
+{
+    return map_find(&usage->rows, hash_bytes(&usage->hash_key, key), &key);
+}
+
 /* Find or add a row like this one. NULL: no memory. */
 static struct usage_row *
 row_like(struct usage *usage, const struct usage_row *like)
@@ -205,8 +211,7 @@ route_row_of(
         .since_ns = call->started_at.ns,
         .key = *key
     };
-    struct usage_row *row =
-        map_find(&usage->rows, hash_bytes(&usage->hash_key, key->text), &key->text);
+    struct usage_row *row = usage_find(usage, key->text);
     if (row != NULL || key->text.size == 0 ||
         (is_named && !has_share(usage, USAGE_SIZE_MAX, usage->size, usage->link_sizes[like.link],
                          COUNT_OF(text_sizes) * row_size(key)))) {

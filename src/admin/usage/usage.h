@@ -142,6 +142,9 @@ const struct usage_row *usage_count(
 void usage_restore(struct usage *usage, const struct call_record *first,
     const struct usage_key *key, uint64_t calls, uint64_t idle_ns);
 
+/* The row with this text of a key; or NULL. */
+struct usage_row *usage_find(const struct usage *usage, struct span key);
+
 /* Whether usage_turn() has work. Save before it, since it begins the next hour and frees rows. */
 bool usage_is_due(const struct usage *usage, struct now now);
 void usage_turn(struct usage *usage, struct now now);
@@ -176,9 +179,24 @@ struct ledger_request {
     struct reason federation; /* whose rows are wanted; empty: all */
 };
 
-/* The part that ledger_merge_add() takes, with the worst and the busiest rows. */
-json_t *ledger_part_describe(
-    struct usage *usage, const struct ledger_request *request, struct now now);
+/* Builds the part that ledger_merge_add() takes, with the worst and the busiest rows. Calls may be counted between two steps. */
+struct ledger_part {
+    json_t *json; /* owned; complete after the last step */
+    struct usage *usage;
+    struct ledger_request request;
+    bool is_ranked;
+    uint64_t cursor; /* in the usage's rows, and then in `ranked` */
+    struct mem mem;
+    struct buf ranked;
+    struct arena keys;
+};
+
+/* The part must not move afterwards. `usage` may be NULL. */
+void ledger_part_begin(struct ledger_part *part, struct usage *usage,
+    const struct ledger_request *request, struct now now);
+/* Rank or describe one row. false: the part is complete. */
+bool ledger_part_step(struct ledger_part *part, struct now now);
+void ledger_part_end(struct ledger_part *part);
 
 /* ---- usage_history.c ---- */
 

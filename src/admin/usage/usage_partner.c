@@ -35,8 +35,7 @@ find_in_session(const struct usage *usage, const struct usage_group *group, uint
     if (size < 0 || (size_t)size >= sizeof(text)) {
         return NULL;
     }
-    const struct span key = span_from(text, (size_t)size);
-    return map_find(&usage->rows, hash_bytes(&usage->hash_key, key), &key);
+    return usage_find(usage, span_from(text, (size_t)size));
 }
 
 bool

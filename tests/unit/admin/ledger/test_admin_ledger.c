@@ -248,6 +248,18 @@ TEST_LOOP(silenced_or_recovered_functions_hide_no_outage_of_another, 0, 2)
     expect_verdict_start("eu.f7 is failing");
 }
 
+static json_t *
+build_part(const struct ledger_request *request)
+{
+    struct ledger_part part;
+    ledger_part_begin(&part, &admin_us.state->usage, request, now);
+    while (ledger_part_step(&part, now)) {
+    }
+    json_t *json = json_incref(part.json);
+    ledger_part_end(&part);
+    return json;
+}
+
 TEST(no_share_is_shown_as_usual_before_it_is_learned)
 {
     const struct ledger_request request = { .limit = 1 };
@@ -255,7 +267,7 @@ TEST(no_share_is_shown_as_usual_before_it_is_learned)
     for (uint32_t i = 1; i <= 40; i++) {
         call_each(1, 1, KEY_ERROR);
         call_each(1, 4, NULL);
-        json_t *part = ledger_part_describe(&admin_us.state->usage, &request, now);
+        json_t *part = build_part(&request);
         const json_t *usual = json_object_get(
             json_object_get(json_array_get(json_object_get(part, "functions"), 0), "usual"),
             "success_ratio");
@@ -361,8 +373,7 @@ TEST(one_bad_replica_is_a_steady_finding)
 static void
 expect_ledger_state(const char *state)
 {
-    json_t *part =
-        ledger_part_describe(&admin_us.state->usage, &(struct ledger_request){ .limit = 1 }, now);
+    json_t *part = build_part(&(struct ledger_request){ .limit = 1 });
     ck_assert_str_eq(text_at(part, "functions.0.state"), state);
     json_decref(part);
 }
@@ -768,7 +779,7 @@ static json_t *
 describe_part(bool shows_messages)
 {
     const struct ledger_request request = { .limit = 10, .shows_messages = shows_messages };
-    return ledger_part_describe(&admin_us.state->usage, &request, now);
+    return build_part(&request);
 }
 
 TEST(types_and_messages_are_bounded_and_need_a_token)
@@ -803,10 +814,13 @@ TEST(the_parts_of_siblings_add_up)
     call_each(60, 3, DATABASE_DOWN);
     for (int i = 0; i < 2; i++) {
         json_t *part = describe_part(i == 1);
-        ledger_merge_add(sum, part);
+        for (size_t row = 0; ledger_merge_add(sum, part, row); row++) {
+        }
         json_decref(part);
     }
-    json_t *all = ledger_merge_finish(sum, 10);
+    json_t *all = ledger_merge_order(sum, 10);
+    ledger_merge_finish_row(json_array_get(json_object_get(all, "functions"), 0));
+    ledger_merge_finish_row(json_array_get(json_object_get(all, "partners"), 0));
     const json_t *row = at(all, "functions.0");
     ck_assert_uint_eq(json_array_size(at(all, "functions")), 1);
     ck_assert_int_eq(number_at(row, "calls"), 26);
@@ -834,6 +848,26 @@ TEST(an_unused_function_keeps_its_baseline_for_some_days)
     pass_seconds(LEDGER_IDLE_NS / SEC_NS);
     ledger_update(&usage->ledger, now.mono);
     ck_assert_uint_eq(usage->ledger.items.count, 0);
+}
+
+TEST(a_part_omits_the_rows_that_are_freed_before_their_step)
+{
+    struct usage *usage = &admin_us.state->usage;
+    struct ledger_part part;
+    call_each(1, 10, NULL);
+    ledger_part_begin(&part, usage, &(struct ledger_request){ .limit = 10 }, now);
+    while (!part.is_ranked) {
+        ck_assert(ledger_part_step(&part, now));
+    }
+    ck_assert_uint_gt(part.ranked.size, 0);
+    for (int i = 0; i < 4; i++) {
+        pass_seconds(86400);
+        usage_turn(usage, now);
+    }
+    while (ledger_part_step(&part, now)) {
+    }
+    ck_assert_uint_eq(json_array_size(at(part.json, "functions")), 0);
+    ledger_part_end(&part);
 }
 
 TEST(the_counts_of_a_fault_say_that_a_crash_has_interrupted_them)
