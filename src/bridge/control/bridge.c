@@ -478,6 +478,18 @@ tidy_up(struct bridge *bridge)
     }
 }
 
+/*
+ * A step that judges visits every link, so a hub does more judgements in it. Other steps leave that work to the ticks,
+ * since one turn of the loop can bring a frame of each link.
+ */
+static uint32_t
+count_judgements(const struct bridge *bridge, const struct event *event)
+{
+    return work_scheduler_is_full_pass(bridge, event)
+               ? bridge->config.judgements_a_step * (1 + bridge->config.link_count / 16)
+               : 0;
+}
+
 const struct actions *
 bridge_step(struct bridge *bridge, const struct event *event, struct now now)
 {
@@ -504,8 +516,7 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
         }
     }
     work_scheduler_visit(bridge, event, poll_session);
-    /* Such a step visits every link, so a hub does more judgements in it. */
-    rib_work(bridge->rib, bridge->config.judgements_a_step * (1 + bridge->config.link_count / 16));
+    rib_work(bridge->rib, count_judgements(bridge, event));
     reload_step(bridge);
     specs_step(bridge);
     topics_step(bridge);

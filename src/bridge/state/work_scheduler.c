@@ -79,7 +79,8 @@ work_scheduler_is_full_pass(const struct bridge *bridge, const struct event *eve
                             event->kind == EVENT_CONGESTED));
     return scheduler->needs_full_pass || scheduler->has_change || scheduler->is_unordered ||
            !is_local || scheduler->rib_changes != rib_changes(bridge->rib) ||
-           rib_has_work(bridge->rib) || bridge->stopping || bridge->reconfigured;
+           (event->kind == EVENT_TICK && rib_has_work(bridge->rib)) || bridge->stopping ||
+           bridge->reconfigured;
 }
 
 bool
