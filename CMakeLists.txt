@@ -102,6 +102,8 @@ if(BUILD_TESTING)
     house_add_preload(tests/integration/faulty_disk.c)
     house_add_preload(tests/integration/curl_recorder.c)
     target_link_libraries(curl_recorder PRIVATE PkgConfig::libcurl ${CMAKE_DL_LIBS})
+    house_add_preload(tests/bench/preload/loop_turns.c)
+    add_dependencies(benchmarks loop_turns)
     # All that the integration tests need.
     add_custom_target(programs)
     add_dependencies(programs mpreg-node mpreg-bridge mpregctl manual-pages ordinary_events faulty_disk curl_recorder)

@@ -22,7 +22,7 @@ class Bridge:
     """`links` maps a far federation to the port to dial, or to None. `settings` are further keys of bridge.yaml."""
 
     def __init__(self, rig, programs, core, federation, links, link_host="127.0.0.1", far_host="127.0.0.1", link=None,
-                 prefix=None, cache=None, cluster_id=None, **settings):
+                 prefix=None, cache=None, cluster_id=None, wrapper=(), **settings):
         self.actions = {"action": "accept", **({"cache": cache} if cache else {})}
         self.prefix, self.exported_tags = prefix or federation, ["public"]
         self.rig, self.federation, self.links = rig, federation, list(links)
@@ -40,7 +40,7 @@ class Bridge:
             "policies": [self.write_policy({}).name],
             "admin": {"listen": f"127.0.0.1:{self.admin_port}", "token_file": "token"},
             "log": {"level": "warn"}, **settings})
-        self.process = rig.start(core, programs / "mpreg-bridge", "--config", config, listens=self.admin_port)
+        self.process = rig.start(core, *wrapper, programs / "mpreg-bridge", "--config", config, listens=self.admin_port)
 
     def write_policy(self, more_of_import):
         public = {"id": "public", "match": {"function": "{name**}", "tags": {"any": self.exported_tags}},
