@@ -131,11 +131,16 @@ describe_caller(
     enum caller_parameter worst = CALLER_PARAMETER_NONE;
     struct span node = SPAN_NONE;
     const struct catalog_entry *entry = NULL;
-    while ((exported == NULL || rib_export_import(exported) == NULL) &&
-           (entry = catalog_next_named(catalog, name, entry)) != NULL) {
+    const bool is_own = exported == NULL || rib_export_import(exported) == NULL;
+    while (is_own && (entry = catalog_next_named(catalog, name, entry)) != NULL) {
+        /* No rule changes a version, and that test is much cheaper than the lookup of a provider's export. */
+        if (entry->facts->caller <= worst ||
+            (exported != NULL && version_compare(identity_view(entry->identity).version,
+                                     identity_view(exported->source).version) != 0)) {
+            continue;
+        }
         const struct function_endpoint provider = catalog_endpoint(entry);
-        if (entry->facts->caller > worst &&
-            (exported == NULL || rib_export_includes(bridge_rib(bridge), exported, &provider))) {
+        if (exported == NULL || rib_export_includes(bridge_rib(bridge), exported, &provider)) {
             worst = entry->facts->caller;
             node = provider.key.node_id;
         }
