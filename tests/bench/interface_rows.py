@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 from interface_site import Site
 
-# Command lines of mpregctl. Those of one tuple run in order, since the later ones undo the earlier. A function is timed only if it has a title.
+# Command lines of mpregctl. Those of one tuple run in order, since the later ones undo the earlier. A function is not timed.
 VERBS: list[tuple[str | Callable[[Site], None], ...]] = [(line,) for line in (
     "status", "status {node}", "links", "links --stability --since 30d", "top --times 1", "alerts", "usage", "usage --recent", "audit", "audit verify",
     "functions", "functions --link eu --limit 1000000", "functions --search {function}", "functions {node}", "topics", "services", "share eu",
@@ -25,7 +25,6 @@ VERBS: list[tuple[str | Callable[[Site], None], ...]] = [(line,) for line in (
     ("link drain eu", "link disable eu", "link enable eu", Site.wait_for_imports),
     (Site.change_one_tag, "reload {node}"),
 ]
-TITLES: dict[Callable[[Site], None], str] = {Site.wait_for_imports: "the tables of eu return"}
 
 # Requests that need arguments, or cost more with them.
 REQUESTS = ["/page/main.js", "/v1/links/eu/agreement", "/health/clusters/eu", "/performance/clusters/eu", "/routing/trace?destination=eu",

@@ -22,6 +22,7 @@ for line in sys.stdin:
 GROUPS = 100  # a function's name begins with g0 to g99
 CALL_EVERY_MS = 10
 OPEN_CALLS = 50
+REST_PROBE_MS = 20.0
 
 
 class Size(NamedTuple):
@@ -44,6 +45,13 @@ class Meter:
     def cpu_ms(self) -> float:
         """Of all threads. The clock's id is that of clock_getcpuclockid(3), which Python lacks."""
         return time.clock_gettime(~self.process.pid << 3 | 2) * 1000
+
+    def await_rest(self) -> None:
+        """A command can end before the work that it has caused."""
+        before_ms = -REST_PROBE_MS
+        while (used_ms := self.cpu_ms()) - before_ms > REST_PROBE_MS / 3:
+            before_ms = used_ms
+            time.sleep(REST_PROBE_MS / 1000)
 
     def take_hold_ms(self) -> float:
         """The longest turn since the last call."""

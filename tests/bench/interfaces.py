@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from typing import NamedTuple
 
-from interface_rows import LEFT_OUT, NODE_REQUESTS, REQUESTS, TITLES, VERBS, VIEWS
+from interface_rows import LEFT_OUT, NODE_REQUESTS, REQUESTS, VERBS, VIEWS
 from interface_site import Site, Size
 from rig import BUILD, ROOT, Rig, print_table
 
@@ -69,6 +69,7 @@ def command(site: Site, line: str) -> float:
         # A verb that only finds fault with the site, such as doctor, says so on standard output.
         if process.returncode not in (0, 2) and (error := said.read()):
             sys.exit(f"bench: mpregctl {line} has failed: {error[:400]}")
+    site.meters["bridge"].await_rest()
     return (usage.ru_utime + usage.ru_stime) * 1000
 
 
@@ -109,7 +110,7 @@ def list_scripts(site: Site) -> Iterator[list[Step]]:
         yield [Step(f"view {view}", partial(get, site, "bridge", "/v1/status", *paths.split()))]
     for script in VERBS:
         yield [Step(f"mpregctl {step}", partial(command, site, step), "node" if "node" in step else "bridge") if isinstance(step, str) else
-               Step(TITLES.get(step, ""), partial(step, site)) for step in script]
+               Step("", partial(step, site)) for step in script]
 
 
 def measure(site: Site, step: Step, rest: dict[str, float]) -> Cost:
