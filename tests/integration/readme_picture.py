@@ -15,7 +15,7 @@ from browser import Browser
 from world import ROOT, await_that, free_port_base
 
 PORTS = [federation + port for federation in (0, 100) for port in (0, 1, 2, 43, 80, 81, 82)]
-SIZE = (1280, 702)
+SIZE = (1280, 714)
 
 
 def count_calls(page):
