@@ -23,16 +23,7 @@
 /* A hub that has just started names no obstacle, and its answer then takes a round for each link. */
 #define OBSTACLE_NAMED_NS (BRIDGE_STARTUP_NS + 5 * ADMIN_ALERTS_ROUND_NS)
 
-/* So long may one of a partner's bridges be away, as for a restart, before the alert about its certificate ends. */
-#define BRIDGE_AWAY_NS (300 * SEC_NS)
-
 #define PPM 1000000u
-
-/* By link: how many of the partner's bridges it has lately been connected to. */
-struct bridge_count_notes {
-    uint32_t count;
-    struct instant seen_at;
-};
 
 /* ---- Links ---- */
 
@@ -153,24 +144,12 @@ is_watched(const struct admin_bridge *admin, const struct bridge_link_stats *lin
            !findings_is_new_partner(&admin->alerts.findings, link);
 }
 
-static void
-note_bridge_count(struct findings *findings, const struct bridge_link_stats *link)
-{
-    const struct bridge_count_notes last = *NOTED_LAST(findings, bridge_count_notes, link->name);
-    bool is_one_away = link->bridges_connected < last.count &&
-                       instant_between(last.seen_at, findings->now.mono) < BRIDGE_AWAY_NS;
-    *NOTE(findings, bridge_count_notes, link->name) =
-        is_one_away ? last
-                    : (struct bridge_count_notes){ link->bridges_connected, findings->now.mono };
-}
-
 /* The other conditions select findings (findings_raise_rules()), or concern functions (ledger_findings.c). */
 static void
 judge_link(struct admin_bridge *admin, uint32_t index)
 {
     const struct config_alerts *config = admin->alerts.config;
     const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
-    note_bridge_count(&admin->alerts.findings, &link);
     bool is_link_watched = is_watched(admin, &link);
     bool has_recovered = have_refusals_ceased(&admin->alerts.findings, &link, !is_link_watched);
     for (size_t i = 0; is_link_watched && config->enabled && i < config->rule_count; i++) {
@@ -195,13 +174,11 @@ static bool
 may_show_again(
     const struct admin_bridge *admin, const struct bridge_link_stats *link, bool is_of_peer)
 {
-    const struct findings *findings = &admin->alerts.findings;
+    const struct link_notes *notes = NOTED_LAST(&admin->alerts.findings, link_notes, link->name);
     /* A link that looks for a new connection, as after an expiry, is up for a moment without one. */
     return link->state != LINK_UP ||
-           (admin->admin.source.list_expiries != NULL &&
-               !NOTED_LAST(findings, link_notes, link->name)->has_far_chain) ||
-           (is_of_peer && link->bridges_connected <
-                              NOTED_LAST(findings, bridge_count_notes, link->name)->count);
+           (admin->admin.source.list_expiries != NULL && !notes->has_far_chain) ||
+           (is_of_peer && link->bridges_connected < notes->bridge_count);
 }
 
 /* A link that returns does not show at once that a function or topic is still missed. */

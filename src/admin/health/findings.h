@@ -300,6 +300,8 @@ struct link_notes {
     struct span lost_origin;     /* of such flows, once it is cut off there too */
     struct instant down_at;      /* the last round in which it was down or silent */
     bool has_far_chain;          /* a connection shows the partner's certificate */
+    uint32_t bridge_count;       /* of the partner, that it has lately been connected to */
+    struct instant bridges_seen_at;
 };
 
 /* By the member's URL. */
@@ -421,7 +423,7 @@ bool findings_is_link_heard(const struct bridge_link_stats *link);
 enum finding_party findings_party_of_end(
     const struct admin_bridge *admin, const struct bridge_link_stats *link);
 
-/* The party, times and refused dial of a link's last outage. Later findings need them, and the session forgets them once it is up. */
+/* By link: the party, times and refused dial of its last outage. Later findings need them, and the session forgets them once it is up. */
 struct link_outage {
     enum finding_party party; /* PARTY_OF_ROW: the link has not been down */
     struct instant since;     /* when its traffic stopped; .ns 0: something else has carried that */

@@ -21,6 +21,9 @@
 /* A damped link counts as up again once it has lasted for so long. */
 #define STEADY_NS (2 * SEC_NS)
 
+/* So long may one of a partner's bridges be away, as for a restart, before the alert about its certificate ends. */
+#define BRIDGE_AWAY_NS (300 * SEC_NS)
+
 /* A link counts as overloaded for so long after it has refused a call. */
 #define OVERLOADED_NS (60 * SEC_NS)
 
@@ -638,10 +641,13 @@ findings_check_link(struct admin_bridge *admin, uint32_t index)
 {
     const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
     struct findings *findings = &admin->alerts.findings;
-    const struct instant down_at = findings_is_link_heard(&link)
-                                       ? NOTED_LAST(findings, link_notes, link.name)->down_at
-                                       : findings->now.mono;
-    NOTE(findings, link_notes, link.name)->down_at = down_at;
+    const struct link_notes *last = NOTED_LAST(findings, link_notes, link.name);
+    struct link_notes *notes = NOTE(findings, link_notes, link.name);
+    bool is_one_away = link.bridges_connected < last->bridge_count &&
+                       instant_between(last->bridges_seen_at, findings->now.mono) < BRIDGE_AWAY_NS;
+    notes->down_at = findings_is_link_heard(&link) ? last->down_at : findings->now.mono;
+    notes->bridge_count = is_one_away ? last->bridge_count : link.bridges_connected;
+    notes->bridges_seen_at = is_one_away ? last->bridges_seen_at : findings->now.mono;
     if (!findings_is_link_down(findings, &link)) {
         keep_outage(findings, &link);
         check_addresses(admin, &link);
