@@ -172,10 +172,18 @@ class PageTest(SharedTest):
         self.show()
         self.browser.await_text("Availability")
         states = self.browser.run("""return import("/page/ledger.js").then(({ markUnreachable }) => markUnreachable(
-            [["well", "eu"], ["lost", "eu"], ["far", "ap"]].map(([name, federation]) => ({ function: name, federation, state: "usual", gone: name === "lost" })),
+            [["well", "eu"], ["lost", "eu"], ["far", "ap"]].map(([name, federation]) => ({ function: name, federation, state: "usual", success_ratio: 1, gone: name === "lost" })),
             [{ name: "eu", federation: "eu", state: "down" }, { name: "eu", federation: "eu", state: "up" }, { name: "ap", federation: "ap", state: "down" }],
-          ).map((one) => `${one.function}: ${one.state}`))""")
-        self.assertEqual(states, ["lost: gone", "far: cut off", "well: usual"])
+          ).map((one) => [one.function, one.state, one.success_ratio]))""")
+        self.assertEqual(states, [["lost", "gone", None], ["far", "cut off", None], ["well", "usual", 1]])
+
+    def test_the_table_of_topics_says_when_it_leaves_some_out(self):
+        self.show()
+        self.browser.await_text("Availability")
+        marks = self.browser.run("""return import("/page/topics.js").then(({ topicTable }) => [[8, false], [9, false], [1, true]].map(([length, more]) =>
+            topicTable(Array.from({ length }, (_, key) => ({ key: `${key}`, name: "a", link: { name: "eu" }, passed: 1, dropped: 0, seconds_ago: 1 })), more, "")
+              .flat().some((part) => part?.classList?.contains("incomplete"))))""")
+        self.assertEqual(marks, [False, True, True])
 
     def test_a_draining_link_shows_no_earlier_fault(self):
         self.show()
