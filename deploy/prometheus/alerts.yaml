@@ -331,9 +331,12 @@ groups:
           action: whoever reads its standard error is too slow, or does not read
           runbook: docs/runbook/symptoms.md#alerts-or-log-lines-are-lost
       - alert: MpregRequestsFail
-        # The window is shorter than the delay, so that a short outage raises nothing after its end.
-        expr: rate(mpreg_requests_failed_total[2m]) / rate(mpreg_requests_total[2m]) > 0.05
-        for: 5m
+        # The range outlasts the failures, so `for` would fire after a repair. It begins only if the last scrape has found some.
+        expr: >-
+          rate(mpreg_requests_failed_total[2m]) / rate(mpreg_requests_total[2m]) > 0.05
+          and on (job, instance) (irate(mpreg_requests_failed_total[2m]) > 0
+          and count_over_time((rate(mpreg_requests_failed_total[2m]) / rate(mpreg_requests_total[2m]) > 0.05)[5m:1m]) >= 5
+          or ALERTS{alertname="MpregRequestsFail"})
         labels: {severity: warning}
         annotations:
           summary: More than 5% of the requests to {{ $labels.instance }} fail

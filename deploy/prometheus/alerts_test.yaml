@@ -566,11 +566,11 @@ tests:
               action: mpregctl doctor names the error and whose fault it is, or says that it has stopped; the alert ends about 5 minutes later
               runbook: docs/runbook/symptoms.md#calls-fail
 
-  - name: requests that failed for two minutes raise nothing afterwards
-    interval: 1m
+  - name: requests that failed for four minutes raise nothing afterwards
+    interval: 15s
     input_series:
-      - {series: 'mpreg_requests_total{instance="us-node"}', values: "0+100x12"}
-      - {series: 'mpreg_requests_failed_total{instance="us-node"}', values: "0 0 100 200x9"}
+      - {series: 'mpreg_requests_total{instance="us-node"}', values: "0+100x48"}
+      - {series: 'mpreg_requests_failed_total{instance="us-node"}', values: "0x4 100+100x16 1700x26"}
     promql_expr_test:
       - expr: last_over_time(ALERTS{alertname="MpregRequestsFail", alertstate="firing"}[12m])
         eval_time: 12m
