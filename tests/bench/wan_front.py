@@ -19,9 +19,10 @@ class Nginx(subprocess.Popen[bytes]):
         port = rig.ports()
         self.url = f"wss://{host}:{port}"
         nats_tls(rig, host)
+        folders = "".join(f"{kind}_temp_path nginx-temp;" for kind in ("client_body", "proxy", "fastcgi", "scgi", "uwsgi"))
         config = rig.write("nginx.conf", f"""
             daemon off; pid nginx.pid; worker_shutdown_timeout 1s; events {{}}
-            http {{ access_log off; server {{
+            http {{ access_log off; {folders} server {{
                 listen {host}:{port} ssl; ssl_certificate {AUTHORITY}; ssl_certificate_key nats.key; ssl_protocols TLSv1.2 TLSv1.3;
                 location / {{
                     proxy_pass http://127.0.0.1:{upstream}; proxy_http_version 1.1; proxy_buffer_size 16k; proxy_buffers 8 16k;
