@@ -162,6 +162,7 @@ collect_blocks(struct bridge *bridge)
 {
     react(bridge, link_block_collect(bridge));
     purges_note_blocks(bridge);
+    bridge->has_new_blocks = true;
 }
 
 bool
@@ -227,8 +228,11 @@ apply_change(
 {
     switch (change) {
     case LINK_STAYS:
-        if (was_reconfigured && !link_is_removed(link)) {
+        /* Only once: its review of the paths would starve the judging that an overlay waits for. */
+        if (bridge->has_new_blocks && !link_is_removed(link)) {
             link_admin_follow_block(bridge, link);
+        }
+        if (was_reconfigured && !link_is_removed(link)) {
             bridge->reconfigured |= !link_follow_overlay(bridge, link);
         }
         if (was_reconfigured && !link_is_removed(link) && !bridge->stopping) {
@@ -264,6 +268,7 @@ reconfigure_step(struct bridge *bridge)
             drop_policy(bridge, link);
         }
     }
+    bridge->has_new_blocks = false;
 }
 
 struct instant

@@ -127,6 +127,7 @@ struct bridge {
     struct instant learnt_at;            /* a node came, or told of a function that was not known */
     struct instant keeps_fallback_until; /* a fallback offer without a route is still advertised */
     bool reconfigured;                   /* the next step is due at once */
+    bool has_new_blocks;                 /* of that work, the links have yet to follow the blocks */
     bool are_dials_paused;               /* bridge_note_dials_paused() */
     struct block_list block_list;
     struct overlay_source overlays; /* zeroed: there are none */

@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 
+#include "policy/policy_overlay.h"
 #include "tests/support/bridge_peers.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
@@ -98,6 +99,42 @@ static uint32_t
 heard(enum link_frame_type type)
 {
     return rig_far_heard(&rig, far, type, &frame);
+}
+
+static bool
+find_overlay(void *stored, struct span federation, struct policy_overlay **overlay)
+{
+    (void)federation;
+    *overlay = *(struct policy_overlay **)stored;
+    return true;
+}
+
+TEST(an_unshare_takes_effect_while_the_one_before_is_still_judged)
+{
+    static struct mem mem;
+    static struct policy_overlay *stored;
+    const struct policy_unshare unshares[] = { { .id = T("first"), .pattern = T("a") },
+        { .id = T("second"), .pattern = T("b") } };
+    mem_init(&mem, SIZE_MAX);
+    for (uint32_t i = 0; i < 4 * BRIDGE_JUDGEMENTS_A_STEP; i++) {
+        const char name[] = { 'f', (char)('a' + i / 26), (char)('a' + i % 26), 0 };
+        rig_far_announce(
+            &rig, far, 4 + i, "eu", (struct rib_route){ .route_id = 3 + i, .name = name });
+    }
+    bridge_use_overlays(us(), (struct overlay_source){ &stored, find_overlay });
+    stored = policy_overlay_create(unshares, 1, &mem);
+    bridge_note_blocks(us());
+    (void)bridge_step(us(), &(struct event){ .kind = EVENT_TICK }, rig.now);
+    ck_assert(rib_replacing(bridge_rib(us()), 0));
+    policy_overlay_unref(stored);
+    stored = policy_overlay_create(unshares, 2, &mem);
+    bridge_note_blocks(us());
+    for (int step = 0; step < 1000 && !bridge_reload_is_possible(us()); step++) {
+        (void)bridge_step(us(), &(struct event){ .kind = EVENT_TICK }, rig.now);
+    }
+    ck_assert(bridge_reload_is_possible(us()));
+    ck_assert_uint_eq(rib_link_counts(bridge_rib(us()), 0)->exports, 1);
+    policy_overlay_unref(stored);
 }
 
 TEST(renamed_function_is_told_with_its_new_name)
