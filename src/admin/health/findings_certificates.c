@@ -61,12 +61,13 @@ report_end(
 {
     const struct wall now = admin->alerts.findings.now.wall;
     bool is_list = item->kind == TLS_ITEM_REVOCATIONS;
+    struct reason end;
     struct reason cause;
     struct reason of_alert; /* "links:certificate:eu:peer" */
-    reason_set(&cause, "The %s %s %s at %s%s",
-        is_list ? "revocation list of" : tls_item_kind_name(item->kind), item->name,
-        item->end.ns < now.ns ? "expired" : "expires", value_write_time(item->end).text,
-        place_of(item).text);
+    reason_set(&end, "%s %s at %s%s", item->name, item->end.ns < now.ns ? "expired" : "expires",
+        value_write_time(item->end).text, place_of(item).text);
+    reason_set(&cause, "The %s %s", is_list ? "revocation list of" : tls_item_kind_name(item->kind),
+        end.text);
     reason_set(
         &of_alert, "%s:%s", runtime_certificate_use_name(use), tls_item_kind_name(item->kind));
     if (item->link != NULL) {
@@ -85,6 +86,8 @@ report_end(
         .link = span_from_text(item->link),
         .party = item->of_peer && !is_list ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE,
         .alert_subject = span_from_text(of_alert.text),
+        /* Siblings know by this message that they have the same alert, so it must stay that of 0.8.0. */
+        .alert_message = is_list ? cause.text : end.text,
         .alert_item = span_from_text(item->name),
         .value_billionths = item->end.ns - now.ns,
     };
