@@ -402,7 +402,7 @@ send_next(struct link_session *session, struct instant now, struct actions *acti
     }
     /* Calls behind its last byte wait for that, so they shall not also meet the queue of a full path. */
     if (message->size >= HEAVY_SIZE && message->backlog <= LINK_BLOCK_SIZE &&
-        sender->path.pace > 0 && !link_path_is_growing(&sender->path)) {
+        sender->path.pace > 0 && sender->path.full_rate > 0) {
         sender->path.probing = true;
     }
     bool urgent = message->lane == LINK_LANE_SMALL &&
