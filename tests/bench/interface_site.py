@@ -93,7 +93,7 @@ class Site:
         self.far_node = self.start_node(self.far, self.far_port, self.functions)
         for bridge in (self.bridge, self.far):
             self.start_node(bridge, rig.ports(), [{"name": "g2.versions", "version": f"1.{i}.0"} for i in range(size.versions)])
-        rig.start(None, ENDS / "bench_spokes", self.bridge.link_port, rig.folder, size.partners)
+        self.spoke_process = rig.start(None, ENDS / "bench_spokes", self.bridge.link_port, rig.folder, size.partners)
         self.wait_for_imports()
         rig.start(None, *self.bridge.load("f0.echo", 1, 1, 86400, CALL_EVERY_MS))
         self.values = {"function": draw.choice(self.names), "spoke": draw.choice(self.spokes), "url": f"ws://127.0.0.1:{self.node_port}",
@@ -137,6 +137,8 @@ class Site:
         count = self.size.functions + self.size.versions
 
         def is_complete() -> bool:
+            if self.spoke_process.poll() is not None:
+                sys.exit("bench: the spokes have ended, as they do when one of their links closes")
             totals = [self.bridge.page(f"/v1/functions?limit=0&{query}")["total"] for query in ("side=imported", "side=exported&link=eu")]
             return totals == [(count if self.far_node.poll() is None else self.size.versions) + self.size.partners, count]
         self.rig.wait_for("the functions", is_complete, 300)
