@@ -288,11 +288,8 @@ admin_bridge_describe_choice(
 }
 
 void
-admin_bridge_describe_share(const struct admin_bridge *admin, const struct rib_import *import,
-    uint64_t classes, json_t *json)
+admin_bridge_describe_share(struct bridge_call_share share, uint64_t classes, json_t *json)
 {
-    struct bridge_call_share share;
-    bridge_call_share(admin->bridge, import, &share);
     if (share.lost_by == NULL && (share.classes & classes) == 0) {
         share.part = 0;
         share.lost_by = "idempotent";
@@ -392,7 +389,9 @@ list_import(struct question *question, const struct rib_import *import)
         describe_parts(rib, import, json);
         admin_bridge_describe_choice(question->admin, import, json);
         if (import->offer != NULL && lists_share(rib, shown.identity.name)) {
-            admin_bridge_describe_share(question->admin, import, UINT64_MAX, json);
+            struct bridge_call_share share;
+            bridge_call_share(question->admin->bridge, import, &share);
+            admin_bridge_describe_share(share, UINT64_MAX, json);
         }
         describe_caveat(json, import_caveat(question->admin->bridge, import));
     }

@@ -4,10 +4,20 @@
 #include "admin/views/admin_bridge.h"
 #include "base/reason.h"
 #include "bridge/cache/cache_view.h"
+#include "bridge/calls/calls_view.h"
 #include "bridge/rib/rib_classes.h"
 #include "bridge/topics/origins/way_views.h"
 #include "core/limits.h"
 #include "policy/pattern.h"
+
+/* A share visits each route of its name, so those of many imports are found together. */
+#define SHARES_AT_ONCE 128u
+
+struct shares {
+    uint32_t count;
+    uint64_t route_ids[SHARES_AT_ONCE];
+    struct bridge_call_share items[SHARES_AT_ONCE];
+};
 
 struct question {
     struct admin_stream stream;
@@ -28,6 +38,7 @@ struct question {
     struct arena arena; /* for one explanation, like `trace` */
     struct buf trace;
     json_t *notes;
+    struct shares shares;
 };
 
 /* One class of a function as it came to the policy, and where it stands. */
@@ -91,6 +102,34 @@ note_many_classes(struct question *question, const char *finding)
     add_note(question, "many_classes", &text);
 }
 
+static struct bridge_call_share
+share_of(struct question *question, const struct rib_import *import)
+{
+    struct shares *shares = &question->shares;
+    for (uint32_t i = 0; i < shares->count; i++) {
+        if (shares->route_ids[i] == import->route_id) {
+            return shares->items[i];
+        }
+    }
+    /* This one, and those of its name that the next steps will explain. */
+    const struct bridge *bridge = question->admin->bridge;
+    const struct span name = identity_name(import->out.identity);
+    const struct rib_import *imports[SHARES_AT_ONCE] = { import };
+    uint64_t cursor = question->cursor;
+    shares->route_ids[0] = import->route_id;
+    shares->count = 1;
+    while (shares->count < SHARES_AT_ONCE &&
+           (import = rib_each_import(bridge_rib(bridge), question->link, &cursor)) != NULL) {
+        if (import->state == RIB_IMPORT_CANDIDATE &&
+            span_equal(identity_name(import->out.identity), name)) {
+            shares->route_ids[shares->count] = import->route_id;
+            imports[shares->count++] = import;
+        }
+    }
+    bridge_call_shares(bridge, imports, shares->count, shares->items);
+    return shares->items[0];
+}
+
 static void
 explain(struct question *question, const struct subject *subject)
 {
@@ -122,7 +161,7 @@ explain(struct question *question, const struct subject *subject)
     if (subject->import != NULL) {
         admin_bridge_describe_choice(question->admin, subject->import, json);
         admin_bridge_describe_share(
-            question->admin, subject->import, UINT64_C(1) << subject->class_index, json);
+            share_of(question, subject->import), UINT64_C(1) << subject->class_index, json);
     }
     struct json_writer *out = &question->stream.json;
     json_begin_object(out);

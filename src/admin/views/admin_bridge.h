@@ -136,9 +136,9 @@ const char *admin_bridge_direction(enum policy_direction direction);
 /* Of an import that policy accepted: whether it serves its name, and which step of the decision says so. */
 void admin_bridge_describe_choice(
     const struct admin_bridge *admin, const struct rib_import *import, json_t *json);
-/* Set "share": the calls that such an import gets for `classes`, a mask of rib_import.classes. It visits each route of the name. */
-void admin_bridge_describe_share(const struct admin_bridge *admin, const struct rib_import *import,
-    uint64_t classes, json_t *json);
+/* Set "share": the calls that an import with this share gets for `classes`, a mask of rib_import.classes. */
+struct bridge_call_share;
+void admin_bridge_describe_share(struct bridge_call_share share, uint64_t classes, json_t *json);
 
 /* The id for "eu" or "eu~2"; the link may not have made that session. false: there is no such link: answered with 404. */
 MUST_CHECK bool admin_bridge_find_link(const struct admin_bridge *admin,

@@ -34,7 +34,15 @@ struct bridge_call_share {
     bool is_weighted;
     const char *lost_by; /* the step of rib_choice.h that leaves it none; or NULL */
 };
-void bridge_call_share(
-    const struct bridge *bridge, const struct rib_import *import, struct bridge_call_share *share);
+/* The shares of imports that have one name in our cluster. It visits each route of that name once, whatever the count. */
+void bridge_call_shares(const struct bridge *bridge, const struct rib_import *const *imports,
+    size_t count, struct bridge_call_share *shares);
+
+static inline void
+bridge_call_share(
+    const struct bridge *bridge, const struct rib_import *import, struct bridge_call_share *share)
+{
+    bridge_call_shares(bridge, &import, 1, share);
+}
 
 #endif

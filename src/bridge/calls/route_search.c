@@ -326,12 +326,36 @@ route_search_run(struct search *search, struct hop *best)
     }
 }
 
+static void
+find_share(const struct search *search, const struct rib_choice *choice,
+    const struct rib_import *import, struct bridge_call_share *share)
+{
+    uint64_t classes;
+    *share = (struct bridge_call_share){ .classes =
+                                             call_classes_reached(import, search->call->idempotent),
+        .is_weighted = choice->is_weighted };
+    LIST_EACH (const struct rib_import, same, &import->offer->candidates, in_offer) {
+        if (rib_import_link(same) == rib_import_link(import) && same->rule == import->rule &&
+            same->announced_id == import->announced_id &&
+            text_list_equal(
+                &kept_attributes(&same->in)->path, &kept_attributes(&import->in)->path) &&
+            !import->offer->fallback) {
+            share->part += rib_choice_share(choice, same);
+        }
+    }
+    if (share->part <= 0) {
+        share->lost_by = fits_providers(search, import, &classes)
+                             ? rib_choice_lost_by(choice, import)
+                             : "idempotent";
+    }
+}
+
 void
-bridge_call_share(
-    const struct bridge *bridge, const struct rib_import *import, struct bridge_call_share *share)
+bridge_call_shares(const struct bridge *bridge, const struct rib_import *const *imports,
+    size_t count, struct bridge_call_share *shares)
 {
     const struct call_request request = { .offer = NULL };
-    struct call call = { .function = identity_name(import->out.identity), .request = &request };
+    struct call call = { .function = identity_name(imports[0]->out.identity), .request = &request };
     call_init(&call, CALL_FROM_CLUSTER, bridge->now.mono);
     call_set_deadline(&call, INSTANT_NEVER, bridge->config.call_timeout_ns);
     const struct catalog_query wanted = route_search_query(&call);
@@ -340,22 +364,8 @@ bridge_call_share(
     struct search search = route_search_begin(bridge, &call, false, NULL);
     const struct rib_route_query query = { .owner = &search, .rank = rank_import };
     struct rib_choice choice;
-    uint64_t classes;
     rib_choose_in_name(&choice, bridge->rib, &query, &wanted, named);
-    *share = (struct bridge_call_share){ .classes = call_classes_reached(import, call.idempotent),
-        .is_weighted = choice.is_weighted };
-    LIST_EACH (const struct rib_import, same, &import->offer->candidates, in_offer) {
-        if (rib_import_link(same) == rib_import_link(import) && same->rule == import->rule &&
-            same->announced_id == import->announced_id &&
-            text_list_equal(
-                &kept_attributes(&same->in)->path, &kept_attributes(&import->in)->path) &&
-            !import->offer->fallback) {
-            share->part += rib_choice_share(&choice, same);
-        }
-    }
-    if (share->part <= 0) {
-        share->lost_by = fits_providers(&search, import, &classes)
-                             ? rib_choice_lost_by(&choice, import)
-                             : "idempotent";
+    for (size_t i = 0; i < count; i++) {
+        find_share(&search, &choice, imports[i], &shares[i]);
     }
 }
