@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 
 import pubsub
 import wan
-from rig import BUILD, ENDS, Rig, cpu_seconds, median, nats_server, print_table, ratio, run
+from rig import BUILD, ENDS, Rig, cpu_seconds, median, nats_server, print_table, ratio
 from subjects import Bridge, NatsPair, nats_tls
 from topic_world import TopicWorld
 from wan_subjects import ADDRESSES, FAR, NEAR, Network, nats

@@ -17,7 +17,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 
 import chart
 import pubsub
-from rig import BUILD, ENDS, Rig, nats_server, print_table, run
+from rig import BUILD, ENDS, Rig, nats_server, print_table
 from wan_clients import Call, wait
 from wan_front import NGINX
 from wan_subjects import (
