@@ -694,17 +694,18 @@ void
 flow_functions_check(struct flow_round *round, size_t count)
 {
     struct flow_table *table = round->table;
-    for (; table->last_use->next != &round->admin->state->uses.all; table->use_count++) {
+    struct function_uses *uses = &round->admin->state->uses;
+    for (; uses->cursor->next != &uses->all; table->use_count++) {
         if (count-- == 0) {
             return;
         }
-        table->last_use = table->last_use->next;
-        struct function_use *use = CONTAINER_OF(table->last_use, struct function_use, in_all);
+        uses->cursor = uses->cursor->next;
+        struct function_use *use = CONTAINER_OF(uses->cursor, struct function_use, in_all);
         if (use_clock_is_watched(&use->clock) && has_link(round->admin->bridge, use)) {
             check_use(round, use);
         }
     }
-    table->last_use = NULL;
+    uses->cursor = NULL;
     table->use_count = 0;
     note_members(round->admin);
     for (uint32_t i = 0; admin_bridge_seek_link(round->admin, &i); i++) {

@@ -75,9 +75,7 @@ struct flow_table {
     struct round_notes notes; /* flow_conditions.c */
     bool has_news;            /* that the store lacks */
     /* Of the open round. */
-    struct list *
-        last_use; /* the one that it has checked last, in function_uses.all; NULL: it has not begun */
-    size_t use_count; /* that it has checked */
+    size_t use_count; /* that it has checked, up to function_uses.cursor */
     struct flow_link links[RIB_LINKS_MAX];
 };
 

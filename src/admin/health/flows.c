@@ -131,10 +131,10 @@ begin_slice(struct admin_bridge *admin)
     const struct now now = admin->alerts.findings.now;
     struct flow_table *table = &admin->state->flows;
     struct flow_round round = { admin, table, now.mono, .links = table->links };
-    if (table->last_use == NULL) {
+    if (admin->state->uses.cursor == NULL) {
         memset(table->links, 0, sizeof(table->links));
         function_uses_update(&admin->state->uses, now);
-        table->last_use = &admin->state->uses.all;
+        admin->state->uses.cursor = &admin->state->uses.all;
     }
     flow_ways_begin(&round);
     return round;

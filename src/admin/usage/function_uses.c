@@ -42,6 +42,7 @@ static void
 free_use(struct function_uses *uses, struct function_use *use)
 {
     (void)map_remove(&uses->by_names, hash_of(uses, &use->names), &use->names);
+    uses->cursor = uses->cursor == &use->in_all ? use->in_all.prev : uses->cursor;
     list_remove(&use->in_all);
     mem_give(&uses->mem, use, size_of(&use->names));
 }

@@ -43,6 +43,8 @@ struct function_uses {
     struct usage *usage;
     struct map by_names;
     struct list all;
+    struct list *
+        cursor; /* in `all`, of a walk that pauses; it moves back when its use is freed. NULL: there is no walk */
     struct instant updated_at;
     bool has_news; /* that the store lacks */
 };

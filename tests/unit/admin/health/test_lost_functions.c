@@ -711,6 +711,25 @@ run_sliced_round(void)
     return slices;
 }
 
+/* The store updates the uses too, also while a round is open. */
+TEST(a_round_goes_on_when_its_last_function_is_forgotten_between_slices)
+{
+    open_flows();
+    admin.admin.source.stats = count_nothing;
+    admin.alerts.judge_state = judge_flows;
+    miss_functions(5000);
+    wait_seconds(1);
+    admin_alerts_run_slice(&admin, rig.now, ADMIN_ALERTS_SLICE_LINKS);
+    struct function_uses *uses = &admin.state->uses;
+    struct list *before = uses->cursor->prev;
+    CONTAINER_OF(uses->cursor, struct function_use, in_all)->clock =
+        (struct use_clock){ .idle_ns = (USE_HOURS + 1) * USE_HOUR_NS };
+    function_uses_update(uses, rig.now);
+    ck_assert_uint_eq(uses->by_names.count, 4999);
+    ck_assert_ptr_eq(uses->cursor, before);
+    ck_assert_uint_eq(run_sliced_round(), 2);
+}
+
 TEST(many_lost_functions_are_checked_in_slices_and_counted_once)
 {
     open_flows();
