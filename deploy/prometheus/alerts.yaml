@@ -89,7 +89,9 @@ groups:
           action: mpregctl doctor names the function; ask whoever runs it
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregRenewalOverdue
-        expr: mpreg_findings{id="renewal-overdue", explained_by=""} > 0
+        expr: >-
+          mpreg_findings{id="renewal-overdue", explained_by!="silence"} > 0
+          unless on (job, instance) mpreg_findings{id="certificate-expiring", explained_by!="silence", link=""}
         labels: {severity: warning}
         annotations:
           summary: The certificate of {{ $labels.instance }} has not been renewed

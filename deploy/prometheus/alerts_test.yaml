@@ -240,7 +240,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'mpreg_findings{instance="us-1", id="certificate-expiring", subject="CN=us-1"}', values: "1x5"}
-      - {series: 'mpreg_findings{instance="us-1", id="renewal-overdue", subject="us-1", explained_by="certificate-expiring"}', values: "1x5"}
+      - {series: 'mpreg_findings{instance="us-1", id="renewal-overdue", subject="us-1"}', values: "1x5"}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertname!="MpregAbsent"})
         eval_time: 5m

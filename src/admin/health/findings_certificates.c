@@ -30,18 +30,15 @@ place_of(const struct tls_expiry *item)
 
 /*
  * `mpregctl cert renew` renews when a third of the lifetime is left. Issuers of short certificates may wait longer; the rule
- * `certificate` watches those. In its last days, `certificate-expiring` stands for the certificate.
+ * `certificate` watches those.
  */
 static void
 check_renewal(struct admin_bridge *admin, const struct tls_expiry *item)
 {
     const struct wall now = admin->alerts.findings.now.wall;
     uint64_t lifetime_ns = wall_between(item->start, item->end);
-    bool is_expiring = tls_ends_soon(item->start, item->end, now, EXPIRING_NS);
     if (lifetime_ns >= TLS_WARNING_NS && wall_between(now, item->end) <= lifetime_ns / 4) {
-        findings_say(admin,
-            FINDING_OF_BRIDGE(FINDING_RENEWAL_OVERDUE,
-                .explained_by = is_expiring ? finding_row(FINDING_CERTIFICATE_EXPIRING)->id : NULL),
+        findings_say(admin, FINDING_OF_BRIDGE(FINDING_RENEWAL_OVERDUE),
             "Certificate %s%s is still in use and %s at %s; run mpregctl cert renew, unless a "
             "successor waits in its file",
             item->name, place_of(item).text, item->end.ns < now.ns ? "expired" : "expires",

@@ -128,25 +128,15 @@ TEST(a_certificate_is_told_of_before_it_ends)
     expect_state("firing", "CN=ca expires at ");
 }
 
-/* Row 0 has 30 days left, row 1 some seconds, and row 2 has expired. */
-TEST_LOOP(an_overdue_renewal_follows_from_a_certificate_in_its_last_days, 0, 3)
+TEST_LOOP(an_overdue_renewal_says_whether_the_certificate_has_expired, 0, 2)
 {
-    static const int64_t left_s[] = { 30 * 86400, 100, -100 };
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     join_both();
     admin_us.admin.source.list_expiries = list_expiry;
     expiry = (struct tls_expiry){ .kind = TLS_ITEM_CERTIFICATE, .name = "CN=us-1" };
-    expiry.end.ns = rig->now.wall.ns + left_s[_i] * (int64_t)SEC_NS;
+    expiry.end.ns = rig->now.wall.ns + (_i == 0 ? 100 : -100) * (int64_t)SEC_NS;
     judge();
-    uint32_t count = 0;
-    FINDINGS_EACH (item, &admin_us.alerts.findings) {
-        if (item->kind == FINDING_RENEWAL_OVERDUE) {
-            ck_assert_str_eq(item->explained_by, _i == 0 ? "" : "certificate-expiring");
-            count++;
-        }
-    }
-    ck_assert_uint_eq(count, 1);
-    expect_state(_i == 0 ? "firing" : "(none)", "");
+    expect_state("firing", _i == 0 ? "in use and expires at " : "in use and expired at ");
 }
 
 /* Row 0: the link is silenced. Row 1: the end is further off than the list of findings looks. */
