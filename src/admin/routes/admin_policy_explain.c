@@ -32,7 +32,8 @@ struct question {
     bool is_known;   /* the tables have the function; else only the name is judged */
     uint64_t cursor; /* in the link's services or imports */
     const struct policy_yaml *loaded; /* of the link, during a step; NULL: it has no policy */
-    struct policy_yaml *parsed;       /* owned: that of a compacted file, for all steps */
+    struct policy_yaml *parsed; /* owned: that of a compacted file, until a reload replaces it */
+    uint32_t parsed_number;     /* its rib_policy_number() */
     struct mem parsed_mem;
     struct mem mem;
     struct arena arena; /* for one explanation, like `trace` */
@@ -274,8 +275,15 @@ explain_name(struct question *question)
 static bool
 open_policy(struct question *question)
 {
-    const struct policy_file *file = policy_store_in_use(question->admin->policies)
-                                         ->set.of_link[session_id_link(question->link)];
+    const uint32_t link = session_id_link(question->link);
+    const uint32_t number = rib_policy_number(bridge_rib(question->admin->bridge), link);
+    if (question->parsed != NULL && question->parsed_number != number) {
+        policy_yaml_free(question->parsed);
+        question->parsed = NULL;
+    }
+    question->parsed_number = number;
+    const struct policy_file *file =
+        policy_store_in_use(question->admin->policies)->set.of_link[link];
     struct policy_yaml *whole = question->parsed;
     if (whole == NULL && file != NULL) {
         whole = policy_file_open(file, &question->parsed_mem);
