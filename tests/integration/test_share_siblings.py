@@ -552,7 +552,7 @@ class InUseTest(SiblingsCase):
         Path(us.path("peers/eu.d/crl.pem")).write_text(good)
         us.ctl("sync")
         Path(us.path("peers/eu.d/crl.pem")).write_text(good + good.split("\n", 1)[1])
-        self.assertIn("has a damaged list", us.ctl("sync", 1))
+        self.assertIn("crl.pem is not a whole PEM file", us.ctl("sync", 1))
         os.remove(us.path("peers/eu.d/crl.pem"))
         self.assertIn("crl.pem cannot be read", us.ctl("sync", 1))
         self.assertEqual(second.read("peers/eu.d/crl.pem"), good)
