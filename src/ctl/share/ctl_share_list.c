@@ -297,6 +297,7 @@ list_in_use(struct sharing *sharing, struct ctl *bridge, bool *has_failed)
     }
     sharing->bridge = bridge;
     sharing->before = used;
+    (void)json_object_clear(sharing->listed); /* those were another bridge's rows */
     if (used != NULL) {
         share_warn_of_variables(sharing);
         share_print_warnings(sharing);
