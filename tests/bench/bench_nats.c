@@ -109,14 +109,14 @@ main(int argc, char **argv)
         die("usage: serve PORT | load PORT CONNECTIONS DEPTH SECONDS");
     }
     ends_open(take);
-    for (int i = 0; i < (serves ? 1 : atoi(argv[3])); i++) {
-        join(atoi(argv[2]));
+    for (int i = 0; i < (serves ? 1 : (int)strtol(argv[3], NULL, 10)); i++) {
+        join((int)strtol(argv[2], NULL, 10));
     }
     while (serves) {
         ends_turn(-1);
     }
     await_subscriptions();
-    load.depth = (uint32_t)atoi(argv[4]);
+    load.depth = (uint32_t)strtol(argv[4], NULL, 10);
     load.call = call;
-    return load_run(atof(argv[5]));
+    return load_run(strtod(argv[5], NULL));
 }

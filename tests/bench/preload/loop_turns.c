@@ -40,6 +40,7 @@ thread_cpu_ns(void)
     return (uint64_t)time.tv_sec * 1000000000 + (uint64_t)time.tv_nsec;
 }
 
+/* NOLINTBEGIN(readability-inconsistent-declaration-parameter-name) */
 int
 epoll_pwait(int poll, struct epoll_event *events, int count, int timeout_ms, const sigset_t *mask)
 {
@@ -57,3 +58,4 @@ epoll_wait(int poll, struct epoll_event *events, int count, int timeout_ms)
 {
     return epoll_pwait(poll, events, count, timeout_ms, NULL);
 }
+/* NOLINTEND(readability-inconsistent-declaration-parameter-name) */
