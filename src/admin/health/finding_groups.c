@@ -15,6 +15,7 @@
 struct group_notes {
     uint32_t young, old;  /* that share the alert or may join it, by FINDINGS_TOGETHER_S */
     uint32_t ended;       /* those of them that have recovered */
+    uint32_t beyond;      /* that share the alert, are faulty, and have no place in the quota */
     uint32_t open, quiet; /* that ask to be named, by whether they need attention */
     bool has_unnamed;
     struct finding unnamed; /* the first of the gravest beyond the quota */
@@ -104,7 +105,7 @@ finding_group_write_message(
     const struct findings *findings, const struct finding *finding, struct reason *message)
 {
     const struct group_notes *last = last_notes_of(findings, finding);
-    uint32_t all = last->young + last->old;
+    uint32_t all = last->young + last->old + last->beyond;
     uint32_t count = last->ended < all ? all - last->ended : all;
     *message = count > 1 ? describe(finding, count) : (struct reason){};
     reason_add(message, "%s%s", count > 1 ? ", such as: " : "", finding->cause);
@@ -191,6 +192,7 @@ findings_may_name(struct admin_bridge *admin, const struct finding *finding,
             .party_link = round_notes_copy(&findings->notes, finding->party_link),
             .function.direction = finding->function.direction };
     }
+    group->beyond += standing->shares_alert && !finding->has_ended;
     /* The function stays with the group's alert when a place becomes free, as after an acknowledgement. */
     if (standing->shares_alert ||
         (!is_quiet && !findings_is_group_acknowledged(admin, finding, standing))) {

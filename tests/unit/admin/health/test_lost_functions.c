@@ -730,6 +730,19 @@ TEST(a_round_goes_on_when_its_last_function_is_forgotten_between_slices)
     ck_assert_uint_eq(run_sliced_round(), 2);
 }
 
+TEST(an_acknowledged_loss_keeps_its_count)
+{
+    open_flows();
+    miss_functions(250);
+    watch(15);
+    const struct finding shared = { FINDING_FUNCTION_LOST, SPAN("hub"), .cause = "" };
+    const struct alert *alert = findings_standing_of(&admin, &shared).firing;
+    ck_assert_ptr_nonnull(
+        alert_book_acknowledge(&admin.alerts.book, span_from_text(alert->id), rig.now.wall));
+    watch(5);
+    ck_assert_int_eq(strtol(findings_standing_of(&admin, &shared).firing->message, NULL, 10), 250);
+}
+
 TEST(many_lost_functions_are_checked_in_slices_and_counted_once)
 {
     open_flows();
