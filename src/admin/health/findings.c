@@ -196,8 +196,11 @@ append(struct admin_bridge *admin, const struct finding *finding, const struct a
     struct findings *findings = &admin->alerts.findings;
     const struct finding_row *row = finding_row(finding->kind);
     const struct finding_function *function = &finding->function;
-    int64_t since_ns = findings->now.wall.ns -
-                       (int64_t)instant_between(find_start(admin, finding), findings->now.mono);
+    int64_t since_ns =
+        finding->dated_at.ns != 0
+            ? finding->dated_at.ns
+            : findings->now.wall.ns -
+                  (int64_t)instant_between(find_start(admin, finding), findings->now.mono);
     struct reason cause;
     struct reason runbook;
     reason_set(&cause, "%s%s", finding->cause, finding->has_ended ? "; that has stopped" : "");

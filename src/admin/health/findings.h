@@ -205,6 +205,8 @@ struct finding {
     struct span origin;           /* of the harmed function or topic; or empty */
     bool has_evidence; /* the party itself has shown the fault, so no nearer outage explains it */
     struct instant since; /* .ns 0: the first round that has found it */
+    struct wall
+        dated_at; /* replaces `since` for a date, which can lie before the host's boot; or 0 */
     struct finding_function function;
     struct span topic; /* or pattern, as our cluster names it; empty: it is about none */
 };

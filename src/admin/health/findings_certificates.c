@@ -91,8 +91,7 @@ report_end(
     /* A partner's certificate is seen only while a connection uses it, so its own dates tell when its last days began. */
     if (item->of_peer && finding.kind == FINDING_CERTIFICATE_EXPIRING) {
         uint64_t last_ns = min_u64(EXPIRING_NS, wall_between(item->start, item->end) / 10);
-        finding.since = findings_instant_of(
-            admin->alerts.findings.now, (struct wall){ item->end.ns - (int64_t)last_ns });
+        finding.dated_at.ns = item->end.ns - (int64_t)last_ns;
     }
     if (tls_ends_soon(item->start, item->end, now, TLS_WARNING_NS)) {
         findings_report(admin, &finding);

@@ -249,6 +249,9 @@ TEST(a_break_does_not_date_a_partners_certificate_anew)
     judge();
     json_t *before = asked("/v1/findings", "");
     ck_assert_str_eq(text_at(before, "findings.0.id"), "certificate-expiring");
+    json_t *began = admin_time((struct wall){ ending.end.ns - 7 * 86400 * (int64_t)SEC_NS });
+    ck_assert_str_eq(text_at(before, "findings.0.since"), json_string_value(began));
+    json_decref(began);
     expiry = (struct tls_expiry){ .end = { INT64_MAX } };
     pass_with_node(10);
     judge();
