@@ -21,8 +21,8 @@ def listed(host, partner, state):
 
 
 class ShareTest(HostsCase):
-    def link(self):
-        node = self.world.node("eu-node", "eu", free_port(), [], [(name, "") for name in FUNCTIONS]).start()
+    def link(self, more=()):
+        node = self.world.node("eu-node", "eu", free_port(), [], [(name, "") for name in (*FUNCTIONS, *more)]).start()
         self.us, self.eu = self.first_bridge("us").start(), self.first_bridge("eu", seed=node.url).start()
         self.eu.node = node
         self.pair(self.us, self.eu, "--import 'orders.*' --import-topic 'orders.*' --prefix eu.", "--export 'orders.*' --export-topic 'orders.*'")
@@ -109,6 +109,14 @@ class ShareTest(HostsCase):
         self.assertIn("each partner that uses this may raise an alert", us.ctl("unshare eu --import 'orders.*' --shared-file --dry-run"))
         self.assertIn("In use in the last minutes:\n    eu.orders.get: ", us.ctl("unshare eu --import 'orders.*' --yes"))
         self.assertEqual({one["name"] for one in us.json("silence")["silences"]}, {"eu.orders.get", "eu.orders.delete"})
+
+    def test_a_wide_unshare_leaves_room_for_other_silences(self):
+        us, _ = self.link(f"orders.f{i}" for i in range(200))
+        await_that("all are imported", lambda: len(listed(us, "eu", "imported")) > 202)
+        for i in range(200):
+            us.node.call(f"eu.orders.f{i}", 1)
+        us.ctl("unshare eu --import 'orders.*' --yes --force")
+        us.ctl("silence --link eu --for 1m")
 
     def test_sharing_a_part_again_ends_the_silence_of_that_part(self):
         us, eu = self.link()

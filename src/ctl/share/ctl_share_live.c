@@ -680,9 +680,18 @@ share_live_find_use(struct sharing *sharing)
 
 /* ---- Silences ---- */
 
+/* Half of what a bridge holds, so that planned work can still be silenced. A part of the names would not prevent the alert. */
+#define UNSHARE_SILENCES_MAX 100u
+
 static void
 add_silences(const struct sharing *sharing)
 {
+    if (json_object_size(sharing->silences) > UNSHARE_SILENCES_MAX) {
+        share_warn(sharing,
+            "%zu names are too many to silence; acknowledge their alert, see mpregctl alerts",
+            json_object_size(sharing->silences));
+        return;
+    }
     const char *name = NULL;
     json_t *body = NULL;
     size_t refused = 0;
