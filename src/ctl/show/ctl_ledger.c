@@ -92,8 +92,8 @@ ctl_ledger_show(const struct ctl *ctl, const char *link, const char *limit)
         { "link", link } };
     json_t *answer = ctl_get_query(
         ctl, "/v1/ledger", arguments, COUNT_OF(arguments), 1024, "an option is too long");
-    int code = ctl_present_part(
-        ctl, json_incref(answer), "functions", print_ledger, CTL_USAGE_MORE "; see --limit");
+    int code =
+        ctl_present_part(ctl, json_incref(answer), "functions", print_ledger, CTL_USAGE_MORE);
     bool is_whole = true;
     CTL_EACH (bridge, ctl_at(answer, "bridges")) {
         if (ctl_at(bridge, "error") != NULL) {
