@@ -274,6 +274,7 @@ end_round(struct admin_bridge *admin, struct now now)
     alert_sender_notice(&alerts->sender, now);
     ask_siblings(admin, now.mono);
     alerts->is_round_open = false;
+    alerts->rounds_ended++;
 }
 
 void
@@ -295,7 +296,8 @@ admin_alerts_run_slice(struct admin_bridge *admin, struct now now, uint32_t link
         alerts->due = instant_after(alerts->round_began_at, ADMIN_ALERTS_ROUND_NS);
     } else {
         findings_pause_round(&alerts->findings);
-        alerts->due = instant_after(now.mono, ADMIN_ALERTS_SLICE_PAUSE_NS);
+        /* The pause begins when the slice ends. The next one would otherwise follow a slow one before the loop polls. */
+        alerts->due = instant_after(admin_now(admin).mono, ADMIN_ALERTS_SLICE_PAUSE_NS);
     }
 }
 
@@ -314,17 +316,22 @@ admin_alerts_run_round(struct admin_bridge *admin, struct now now)
 }
 
 void
-admin_alerts_notice(struct admin_bridge *admin, struct now now)
+admin_alerts_advance(struct admin_bridge *admin, struct now now)
 {
     const struct admin_alerts *alerts = &admin->alerts;
-    if (!instant_reached(alerts->due, now.mono)) {
-        return;
-    }
     /* Readers get the last result while a round is open. After a start or a reload there is no valid one. */
     if (alerts->is_outdated || !alerts->findings.shown.has_begun) {
         admin_alerts_run_round(admin, now);
     } else {
         admin_alerts_run_slice(admin, now, ADMIN_ALERTS_SLICE_LINKS);
+    }
+}
+
+void
+admin_alerts_notice(struct admin_bridge *admin, struct now now)
+{
+    if (instant_reached(admin->alerts.due, now.mono)) {
+        admin_alerts_advance(admin, now);
     }
 }
 

@@ -29,6 +29,7 @@ struct admin_alerts {
     void (*judge_state)(struct admin_bridge *admin, struct now now); /* of the records; or NULL */
     struct instant due; /* of the next slice or round */
     struct instant round_began_at;
+    uint64_t rounds_ended;
     bool is_round_open;
     uint32_t next_link; /* of that round */
     bool is_outdated;   /* the configuration has changed since the last round */
@@ -43,6 +44,9 @@ void admin_alerts_follow(struct admin_alerts *alerts, const struct config_alerts
 
 /* After each step of the bridge. */
 void admin_alerts_notice(struct admin_bridge *admin, struct now now);
+
+/* Run the next slice now, even if it is not due. After a start or a reload, run a whole round. */
+void admin_alerts_advance(struct admin_bridge *admin, struct now now);
 
 /* Continue the open round, or begin one. It stays open if it has visited `link_count` links, or many functions. UINT32_MAX ends it. */
 void admin_alerts_run_slice(struct admin_bridge *admin, struct now now, uint32_t link_count);

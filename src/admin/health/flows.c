@@ -9,7 +9,7 @@
 #define ACKNOWLEDGED_USE_NS (FINDINGS_PRESENT_S * SEC_NS / 2)
 
 /* The functions of one slice take a few milliseconds, also if all are lost. */
-constexpr size_t SLICE_FUNCTIONS = 2000;
+constexpr size_t SLICE_FUNCTIONS = 1000;
 
 /* A sibling must not inherit a loss that is acknowledged, since it would alert again. */
 static uint64_t

@@ -750,8 +750,44 @@ TEST(many_lost_functions_are_checked_in_slices_and_counted_once)
     admin.alerts.judge_state = judge_flows;
     miss_functions(5000);
     for (int round = 0; round < 12; round++) {
-        ck_assert_uint_eq(run_sliced_round(), 3);
+        ck_assert_uint_eq(run_sliced_round(), 5);
     }
     ck_assert_uint_eq(finding_decode(find_finding_of("function-lost", "hub")).function_count, 5000);
     ck_assert(fires("function-lost"));
+}
+
+/* Row 1: a round is open, and has passed its first functions. */
+TEST_LOOP(a_fresh_answer_comes_after_the_slices_of_a_new_round, 0, 2)
+{
+    struct mem mem;
+    struct buf body;
+    struct http_response response = { .status = 200, .body = &body };
+    const struct http_request request = { .path = SPAN("/v1/findings"), .query = SPAN("fresh=1") };
+    mem_init(&mem, SIZE_MAX);
+    buf_init(&body, &mem, HTTP_RESPONSE_SIZE_MAX);
+    open_flows();
+    admin.admin.source.stats = count_nothing;
+    admin.alerts.judge_state = judge_flows;
+    miss_functions(5000);
+    for (int round = 0; round < 12; round++) {
+        (void)run_sliced_round();
+    }
+    if (_i == 1) {
+        admin_alerts_run_slice(&admin, rig.now, ADMIN_ALERTS_SLICE_LINKS);
+    }
+    const uint64_t rounds_before = admin.alerts.rounds_ended;
+    admin_bridge_serve(&admin, &request, &response);
+    ck_assert_uint_eq(admin.alerts.rounds_ended, rounds_before);
+    while (response.stream->next(response.stream, &body)) {
+    }
+    response.stream->release(response.stream);
+    ck_assert_uint_eq(admin.alerts.rounds_ended, rounds_before + 1 + (uint64_t)_i);
+
+    json_t *answer = admin_parse(buf_span(&body));
+    admin_alerts_run_round(&admin, rig.now);
+    json_t *whole = findings_encode_all(&admin);
+    ck_assert(json_array_size(whole) > 0 && json_equal(json_object_get(answer, "findings"), whole));
+    json_decref(whole);
+    json_decref(answer);
+    buf_destroy(&body);
 }
