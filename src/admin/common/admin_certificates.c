@@ -20,7 +20,14 @@ struct listing {
     enum runtime_certificate_use use;
     const char *link;      /* within one step; NULL: none */
     struct span chains_of; /* the link whose far bridges are listed with their certificates */
+    json_t *far_bridges;   /* {link: [item]}, from one pass over the connections of all links */
 };
+
+static void
+release(void *state)
+{
+    json_decref(((struct listing *)state)->far_bridges);
+}
 
 /* Takes `json`. */
 static void
@@ -97,24 +104,33 @@ describe_chain(const struct ssl_st *session)
 }
 
 static void
-add_anchor(void *owner, const char *bridge, const struct tls_expiry *anchor, bool is_outdated,
-    const struct ssl_st *session)
+note_far_bridge(void *owner, const char *link, const char *bridge, const struct tls_expiry *anchor,
+    bool is_outdated, const struct ssl_st *session)
 {
     struct listing *listing = owner;
-    add(listing,
+    if (json_object_get(listing->far_bridges, link) == NULL) {
+        (void)json_object_set_new(listing->far_bridges, link, json_array());
+    }
+    (void)json_array_append_new(json_object_get(listing->far_bridges, link),
         json_pack("{s:o,s:o,s:o,s:b,s:o*}", "far_bridge", admin_string(bridge), "authority",
             admin_string(anchor->name), "serial", admin_string(anchor->serial), "outdated",
             is_outdated, "chain",
-            span_is(listing->chains_of, listing->link) ? describe_chain(session) : NULL),
-        listing->link);
+            span_is(listing->chains_of, link) ? describe_chain(session) : NULL));
 }
 
 static void
 add_far_bridges(struct listing *listing, const struct runtime *runtime)
 {
-    if (listing->link != NULL) {
-        runtime_list_anchors(
-            runtime, listing->position - 1 - RUNTIME_CERTIFICATE_USE_COUNT, add_anchor, listing);
+    if (listing->link == NULL) {
+        return;
+    }
+    if (listing->far_bridges == NULL) {
+        listing->far_bridges = json_object();
+        runtime_list_anchors(runtime, note_far_bridge, listing);
+    }
+    const json_t *items = json_object_get(listing->far_bridges, listing->link);
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        add(listing, json_incref(json_array_get(items, i)), listing->link);
     }
 }
 
@@ -169,6 +185,7 @@ admin_serve_certificates(void *self, const struct admin_call *call)
     if (listing == NULL) {
         return;
     }
+    listing->stream.release = release;
     if (admin_query(call, "chains", &link)) {
         listing->chains_of = admin_stream_copy(&listing->stream, link);
     }

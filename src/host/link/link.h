@@ -279,9 +279,8 @@ void link_host_end_expired(struct link_host *host, struct now now,
 /* The chains in use, own ones and those of peers: one item for each link, side and kind, and others with `is_further`. */
 void link_host_list_expiries(const struct link_host *host, tls_visit_expiry visit, void *owner);
 
-/* Each connected bridge of a link, which is an index into the TLS settings, with the authority that vouches for it. */
-void link_host_list_anchors(
-    const struct link_host *host, size_t link, tls_visit_anchor visit, void *owner);
+/* Each connected bridge of all links, with the authority that vouches for it. */
+void link_host_list_anchors(const struct link_host *host, tls_visit_anchor visit, void *owner);
 
 /* Each connected bridge whose connection was made with a certificate of ours that has been replaced since. */
 void link_host_list_outdated(const struct link_host *host, tls_visit_peer visit, void *owner);

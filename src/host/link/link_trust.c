@@ -204,13 +204,12 @@ link_host_list_expiries(const struct link_host *host, tls_visit_expiry visit, vo
 }
 
 void
-link_host_list_anchors(
-    const struct link_host *host, size_t link, tls_visit_anchor visit, void *owner)
+link_host_list_anchors(const struct link_host *host, tls_visit_anchor visit, void *owner)
 {
     LIST_EACH (const struct link_conn, conn, &host->conns, link) {
-        if (conn->state == LINK_CONN_OPEN && tls_session_link(conn->stream.ssl) == link) {
-            visit(owner, conn->identity.bridge, &link_conn_expiries(conn)->anchor,
-                conn->is_outdated, conn->stream.ssl);
+        if (link_of_open(conn) != SIZE_MAX) {
+            visit(owner, link_conn_link(conn), conn->identity.bridge,
+                &link_conn_expiries(conn)->anchor, conn->is_outdated, conn->stream.ssl);
         }
     }
 }

@@ -105,10 +105,9 @@ runtime_list_certificates(
 }
 
 void
-runtime_list_anchors(
-    const struct runtime *runtime, size_t link, tls_visit_anchor visit, void *owner)
+runtime_list_anchors(const struct runtime *runtime, tls_visit_anchor visit, void *owner)
 {
-    link_host_list_anchors(runtime->links, link, visit, owner);
+    link_host_list_anchors(runtime->links, visit, owner);
 }
 
 void

@@ -60,8 +60,7 @@ void runtime_list_expiries(const struct runtime *runtime, enum runtime_certifica
     tls_visit_expiry visit, void *owner);
 
 /* As link_host_list_anchors(). */
-void runtime_list_anchors(
-    const struct runtime *runtime, size_t link, tls_visit_anchor visit, void *owner);
+void runtime_list_anchors(const struct runtime *runtime, tls_visit_anchor visit, void *owner);
 
 /* As link_host_list_outdated(). */
 void runtime_list_outdated(const struct runtime *runtime, tls_visit_peer visit, void *owner);

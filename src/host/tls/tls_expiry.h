@@ -36,8 +36,8 @@ struct tls_expiries {
 struct ssl_st; /* OpenSSL's SSL */
 
 /* `is_outdated`: the connection was made with a certificate of ours that has been replaced since. `session` is that of the connection. */
-typedef void (*tls_visit_anchor)(void *owner, const char *bridge, const struct tls_expiry *anchor,
-    bool is_outdated, const struct ssl_st *session);
+typedef void (*tls_visit_anchor)(void *owner, const char *link, const char *bridge,
+    const struct tls_expiry *anchor, bool is_outdated, const struct ssl_st *session);
 
 typedef void (*tls_visit_peer)(void *owner, const char *link, const char *bridge);
 
