@@ -217,19 +217,28 @@ policy_scope_find_uncached(const struct policy_scope *scope, const struct policy
 {
     const struct policy_scope_rules rules = policy_scope_rules(scope, loaded);
     bool *uncached = arena_take(arena, (rules.count + 1) * sizeof(bool));
-    for (uint32_t i = 0; uncached != NULL && i < rules.count; i++) {
+    /* The deciding rules below rule `i` that have `cache`. */
+    uint32_t *cached = arena_take(arena, (rules.count + 1) * sizeof(*cached));
+    uint32_t cached_count = 0;
+    if (uncached == NULL || cached == NULL) {
+        return NULL;
+    }
+    for (uint32_t i = rules.count; i-- > 0;) {
         const struct text_list names = rules.items[i].functions;
+        if (decides[i] && has_cache(scope, loaded, i)) {
+            cached[cached_count++] = i;
+            continue;
+        }
         bool is_narrower =
-            decides[i] && rules.items[i].action == POLICY_ACCEPT && names.count > 0 &&
-            !has_cache(scope, loaded, i) &&
+            cached_count > 0 && decides[i] && rules.items[i].action == POLICY_ACCEPT &&
+            names.count > 0 &&
             (scope->pattern == NULL ||
                 !policy_scope_includes(names, span_from_text(scope->pattern), arena->mem));
-        uncached[i] = false;
-        for (uint32_t wide = i + 1; is_narrower && !uncached[i] && wide < rules.count; wide++) {
-            uncached[i] = decides[wide] && has_cache(scope, loaded, wide);
+        for (uint32_t wide = 0; is_narrower && !uncached[i] && wide < cached_count; wide++) {
+            uncached[i] = true;
             for (uint32_t name = 0; uncached[i] && name < names.count; name++) {
                 uncached[i] = policy_scope_includes(
-                    rules.items[wide].functions, names.items[name], arena->mem);
+                    rules.items[cached[wide]].functions, names.items[name], arena->mem);
             }
         }
     }
