@@ -62,6 +62,8 @@ CASES = {
     "only an origin": ([TRANSIT, reject("origin: ap")], OVERLAP.format("r0", "orders.x")),
     "an origin that no accept lets through": ([ORDERS, reject("origin: ap")], None),
     "a later accept has other names": ([PUBLIC, DELETE, accept("function: health.ping")], OVERLAP.format("r0", "orders.delete")),
+    "a later accept continues the reject's beginning": ([PUBLIC, reject('function: "orders.*"'), accept('function: ["a.*", orders.get]')], None),
+    "a later accept shares only a part of that beginning": ([PUBLIC, DELETE, accept('function: "orders.detach*"')], OVERLAP.format("r0", "orders.delete")),
     "a later accept needs the reject": ([ORDERS, reject('function: "*.delete"'), accept('function: "users.*"')], None),
     "the accept excludes the tag": ([accept('function: "orders.*", tags: {none: internal}'), reject("tags: {any: internal}")], None),
     "an exception by wildcard": ([accept('function: ["orders.v1.*", "users.*"]'), reject('function: "orders.**"')], None),

@@ -2,6 +2,7 @@
 /* policy_late_reject.c - see policy_late_reject.h. Start at check_pattern(). */
 #include "policy/prove/policy_late_reject.h"
 
+#include "base/order.h"
 #include "core/limits.h"
 #include "policy/policy_index.h"
 #include "policy/prove/prove_parts.h"
@@ -11,6 +12,15 @@
 #define WORK_PER_PATTERN 2000
 #define WORK_PER_EXAMPLE 200
 
+/* Marking a rule as near costs about this much less than a comparison. */
+#define MARKS_PER_WORK 32
+
+/* The literal with which a name pattern of an accepting rule begins. It is empty for a rule without patterns. */
+struct head {
+    struct span prefix;
+    uint32_t rule;
+};
+
 struct checker {
     const struct policy_late_search *question;
     struct policy plain; /* the section, evaluated as rules of functions */
@@ -19,11 +29,14 @@ struct checker {
     uint32_t *wide; /* the accepting rules so far that have a wildcard, or no name pattern */
     uint32_t wide_count;
     uint32_t accept_end; /* one past the last accepting rule */
+    const void **heads;  /* each a struct head, sorted by prefix */
+    size_t head_count;
     int64_t work_left;
     struct prover prover;
     struct policy_search candidates;
     /* The pattern being checked. */
     struct policy_rule reject; /* the rule, with only that pattern */
+    bool *is_near;             /* by rule; see mark_near_rules() */
     bool is_of_transit;
     struct policy_late_reject late;
     uint8_t example[NAME_SIZE_MAX];
@@ -143,6 +156,82 @@ find_reach(struct checker *checker)
     return reach;
 }
 
+/* ---- The accepting rules near a pattern ---- */
+
+static struct span
+prefix_of(const struct policy_rule *rule, uint32_t place)
+{
+    return rule->functions.count == 0 ? SPAN_NONE : rule->functions.items[place].prefix;
+}
+
+static uint32_t
+count_heads(const struct policy_rule *rule)
+{
+    return rule->action == POLICY_ACCEPT ? prove_choices(&rule->functions) : 0;
+}
+
+/* false: no memory. */
+static bool
+sort_heads(struct checker *checker, struct arena *arena)
+{
+    const struct policy_rules *rules = checker->rules;
+    size_t count = 0;
+    for (uint32_t i = 0; i < rules->count; i++) {
+        count += count_heads(rules->items[i]);
+    }
+    struct head *heads = arena_take(arena, count * sizeof(*heads));
+    checker->heads = arena_take(arena, count * sizeof(*checker->heads));
+    checker->is_near = arena_take(arena, rules->count * sizeof(*checker->is_near));
+    if (heads == NULL || checker->heads == NULL || checker->is_near == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < rules->count; i++) {
+        for (uint32_t place = 0; place < count_heads(rules->items[i]); place++) {
+            *heads = (struct head){ prefix_of(rules->items[i], place), i };
+            checker->heads[checker->head_count++] = heads++;
+            checker->accept_end = i + 1;
+        }
+    }
+    order_sort(checker->heads, count, order_texts);
+    return true;
+}
+
+/* The first head that does not sort before `prefix`. */
+static size_t
+find_head(const struct checker *checker, struct span prefix)
+{
+    size_t low = 0;
+    for (size_t high = checker->head_count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        if (order_texts(checker->heads[middle], &prefix) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+/* Mark the rules with a head that begins the prefix of the pattern being checked, or continues it. No others can overlap the pattern. */
+static void
+mark_near_rules(struct checker *checker)
+{
+    const struct span own = prefix_of(&checker->reject, 0);
+    int64_t marks = 0;
+    memset(checker->is_near, 0, checker->rules->count * sizeof(*checker->is_near));
+    for (size_t size = 0; size <= own.size; size++) {
+        const struct span start = span_from(own.data, size);
+        for (size_t i = find_head(checker, start); i < checker->head_count; i++, marks++) {
+            const struct head *head = checker->heads[i];
+            if (!(size < own.size ? span_equal : span_starts_with)(head->prefix, start)) {
+                break;
+            }
+            checker->is_near[head->rule] = true;
+        }
+    }
+    checker->work_left -= marks / MARKS_PER_WORK;
+}
+
 /* ---- A pattern that changes no verdict ---- */
 
 static bool
@@ -204,7 +293,7 @@ may_guard_later_rule(struct checker *checker)
 {
     for (uint32_t i = checker->late.rule + 1; i < checker->accept_end; i++) {
         const struct policy_rule *rule = checker->rules->items[i];
-        uint32_t count = rule->action == POLICY_ACCEPT ? prove_choices(&rule->functions) : 0;
+        uint32_t count = checker->is_near[i] ? count_heads(rule) : 0;
         for (uint32_t place = 0; place < count; place++) {
             if (may_overlap(checker, rule, place)) {
                 return true;
@@ -279,13 +368,17 @@ search_overlaps(struct checker *checker)
     /* An exact name is either apart from a pattern without conditions, or an exception to it. */
     bool needs_all = has_conditions(&checker->reject);
     uint32_t count = needs_all ? checker->late.rule : checker->wide_count;
-    if (count == 0 || may_guard_later_rule(checker)) {
+    if (count == 0) {
+        return;
+    }
+    mark_near_rules(checker);
+    if (may_guard_later_rule(checker)) {
         return;
     }
     for (uint32_t i = 0; is_searching(checker) && i < count; i++) {
         uint32_t target = needs_all ? i : checker->wide[i];
         const struct policy_rule *rule = checker->rules->items[target];
-        uint32_t places = rule->action == POLICY_ACCEPT ? prove_choices(&rule->functions) : 0;
+        uint32_t places = checker->is_near[target] ? count_heads(rule) : 0;
         checker->work_left -= places == 0 ? 1 : 0;
         for (uint32_t place = 0; is_searching(checker) && place < places; place++) {
             if (may_overlap(checker, rule, place)) {
@@ -381,11 +474,6 @@ static uint32_t
 check_rules(struct checker *checker)
 {
     bool follows_accept = false;
-    for (uint32_t i = 0; i < checker->rules->count; i++) {
-        if (checker->rules->items[i]->action == POLICY_ACCEPT) {
-            checker->accept_end = i + 1;
-        }
-    }
     for (uint32_t i = 0; i < checker->question->rule_count; i++) {
         const struct policy_rule *rule = checker->rules->items[i];
         if (rule->action == POLICY_REJECT && follows_accept && !check_rule(checker, i)) {
@@ -427,7 +515,7 @@ policy_find_late_rejects(const struct policy_late_search *search)
         checker->plain.passes_reserved = search->subject != POLICY_FUNCTIONS;
         arena_init(&checker->prover.arena, search->mem);
         arena_init(&checker->prover.scratch, search->mem);
-        unchecked = check_rules(checker);
+        unchecked = sort_heads(checker, &arena) ? check_rules(checker) : 0;
         arena_destroy(&checker->prover.scratch);
         arena_destroy(&checker->prover.arena);
     }
