@@ -106,6 +106,7 @@ preview_set(const struct admin_bridge *admin, const json_t *set)
             (void)json_array_append_new(links, describe_preview(stats.name, &preview));
         }
         policy_overlay_unref(overlay);
+        arena_reset(&arena);
     }
     arena_destroy(&arena);
     return json_memory_keep(json_pack("{s:o,s:b,s:o}", "links", links, "needs_force", needs_force,
