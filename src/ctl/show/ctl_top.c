@@ -240,10 +240,10 @@ print_slowest(const struct ctl *ctl, size_t room)
     quiet.quiet = true;
     json_t *answer =
         room == 0 ? NULL : ctl_gather(&quiet, "/v1/usage/recent", "details=0&view=partners");
-    size_t function_count = json_array_size(json_object_get(answer, "functions"));
-    const struct ctl_cell head = head_of("SLOWEST 5m",
-        function_count > room - room / 3 ||
-            function_count + json_array_size(json_object_get(answer, "links")) > room);
+    size_t function_count = json_array_size(ctl_at(answer, "functions"));
+    const struct ctl_cell head =
+        head_of("SLOWEST 5m", function_count > room - room / 3 ||
+                                  function_count + json_array_size(ctl_at(answer, "links")) > room);
     CTL_TABLE(&table, "BRIDGE", head.text, "LINK", "DIRECTION", CTL_LATENCY_HEADS);
     table.clips = true;
     table.ranks = ranks;

@@ -68,7 +68,7 @@ ctl_incomplete(const json_t *answer, const char *more)
     if (more != NULL && ctl_flag(answer, "more")) {
         (void)json_array_append_new(lines, json_string(more));
     }
-    if (json_is_true(json_object_get(answer, "more_skipped"))) {
+    if (ctl_flag(answer, "more_skipped")) {
         (void)json_array_append_new(lines, json_string("further advertisements may be skipped"));
     }
     return lines;
