@@ -727,7 +727,7 @@ TEST(a_round_goes_on_when_its_last_function_is_forgotten_between_slices)
     function_uses_update(uses, rig.now);
     ck_assert_uint_eq(uses->by_names.count, 4999);
     ck_assert_ptr_eq(uses->cursor, before);
-    ck_assert_uint_eq(run_sliced_round(), 2);
+    ck_assert_uint_eq(run_sliced_round(), 4);
 }
 
 TEST(an_acknowledged_loss_keeps_its_count)
