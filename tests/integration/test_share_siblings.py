@@ -329,11 +329,6 @@ class EmergencyTest(SiblingsCase):
         self.assertIn("Sibling us-2 was not reached: the command ran on another bridge", said)
         self.assertIn("Sibling us-2 cannot be asked, and may still share this", said)
 
-    def test_a_share_that_leads_back_to_this_bridge_does_not_count_for_the_sibling(self):
-        us, _ = self.us, self.add_siblings("us-2")
-        said = us.shell("mpregctl share eu --export stock.count --yes --all --remote 'cd ../us-1 && mpregctl'", 2)
-        self.assertIn("Sibling us-2 was not reached: the command ran on another bridge", said)
-
 
 class OtherSettingsTest(SiblingsCase):
     def test_each_variable_that_may_differ_is_named(self):

@@ -395,9 +395,12 @@ ctl_sync_run_there(const struct peering *peer, const char *sibling, const char *
     /* A valid name cannot be an option of ssh. */
     int code = ctl_init_check_name(sibling) == NULL ? run_ssh(&sync, sibling, SPAN(""), &said)
                                                     : APP_FAILED;
-    *again = code == APP_OK || code == APP_DIFFERENT ? ask_there(peer, sibling, words) : NULL;
-    /* A bridge does not list itself among the siblings that lack the change. */
-    code = ctl_sync_find_result(ctl_at(*again, "siblings"), sibling) != NULL ? RAN_ELSEWHERE : code;
+    if (again != NULL) {
+        *again = code == APP_DIFFERENT ? ask_there(peer, sibling, words) : NULL;
+        /* A bridge does not list itself among the siblings that lack the change. */
+        code = ctl_sync_find_result(ctl_at(*again, "siblings"), sibling) != NULL ? RAN_ELSEWHERE
+                                                                                 : code;
+    }
     (void)report(&sync, sibling, code, buf_span(&said));
     buf_destroy(&said);
     return code;

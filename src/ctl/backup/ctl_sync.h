@@ -16,8 +16,8 @@ int ctl_sync(struct ctl *ctl);
 void ctl_sync_all(const struct peering *peer, json_t *results, FILE *out);
 
 /*
- * Run mpregctl on a sibling with these shell words, and report likewise. Returns its exit code. A command that has
- * run is repeated with `-o json`, which also shows whether it ran on that sibling. *again is its output, for json_decref(); or NULL.
+ * Run mpregctl on a sibling with these shell words, and report likewise. Returns its exit code. With `again`, a command that has left
+ * something to do is repeated with `-o json`, which also shows whether it ran on that sibling. *again is its output, for json_decref(); or NULL.
  */
 int ctl_sync_run_there(const struct peering *peer, const char *sibling, const char *words,
     json_t *results, FILE *out, json_t **again);

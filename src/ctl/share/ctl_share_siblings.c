@@ -198,12 +198,15 @@ repeat_there(struct sharing *sharing, const json_t *bridges, json_t *results, FI
             !(sharing->shares ? standing == SIBLING_BEHIND : standing > SIBLING_CLOSED)) {
             continue;
         }
-        /* An unshare also exits with 2 there if it cannot reach this bridge. A repetition changes nothing, and its JSON tells. */
+        /*
+         * An unshare also exits with 2 there if it cannot reach this bridge. A repetition changes nothing, and its JSON tells.
+         * A share is not repeated: after an undo, it would add a rule.
+         */
         json_t *again = NULL;
-        int code =
-            ctl_sync_run_there(sharing->peer, name, (const char *)words.data, results, out, &again);
-        if (code == APP_OK || (code == APP_DIFFERENT && !sharing->shares &&
-                                  share_state_changes(sharing) && ctl_flag(again, "in_effect"))) {
+        int code = ctl_sync_run_there(sharing->peer, name, (const char *)words.data, results, out,
+            sharing->shares ? NULL : &again);
+        if (code == APP_OK || (code == APP_DIFFERENT && share_state_changes(sharing) &&
+                                  ctl_flag(again, "in_effect"))) {
             (void)json_object_set_new(confirmed, name, json_true());
         }
         json_decref(again);
