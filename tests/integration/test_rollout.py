@@ -83,7 +83,12 @@ class Rollout(PartnersCase):
 
     def test_a_listener_keeps_its_link_while_its_new_certificate_has_an_unknown_extension(self):
         self.ca["us"].sign("us-new", [NAME, "1.2.3.4=critical,ASN1:NULL"], -60, 3600)
-        self.check_link_stays("alert 46: it does not trust")
+        hub = self.hub(self.link("eu"))
+        self.partner("eu-1")
+        hub.await_link("eu")
+        hub.config["tls"] = {"cert_file": "us-new.pem", "key_file": "us-new.key"}
+        self.reload(hub, 1)
+        self.assert_undisturbed(hub, "eu")
 
     def test_a_listener_keeps_its_link_while_its_new_certificate_has_a_wrong_signature(self):
         Authority(self.world, "impostor").sign("same-name", ISSUER, -60, 3600, "/CN=us-ca")
