@@ -51,7 +51,7 @@ class Meter:
         before_ms = -REST_PROBE_MS
         while (used_ms := self.cpu_ms()) - before_ms > REST_PROBE_MS / 3:
             before_ms = used_ms
-            time.sleep(REST_PROBE_MS / 1000)
+            time.sleep(REST_PROBE_MS / 1000)  # between two readings of the CPU time
 
     def take_hold_ms(self) -> float:
         """The longest turn since the last call."""

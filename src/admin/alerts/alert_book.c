@@ -30,7 +30,7 @@ alert_severity_bit(const char *severity)
     return 0;
 }
 
-/* What the index finds an alert by. */
+/* The key of an alert in the index. */
 struct alert_key {
     struct span rule, subject, condition;
     uint64_t hash;

@@ -372,7 +372,7 @@ bool findings_raise_rules(struct admin_bridge *admin, const struct finding *find
 /* Whether a rule applies to this link. */
 bool findings_is_link_selected(const struct config_alert *rule, struct span link);
 
-/* What alerts and operators have made of a finding so far. */
+/* The alerts that fire for a finding, and whether it is silenced or acknowledged. */
 struct finding_standing {
     /* Alerts that fire; or NULL. */
     const struct alert *own;

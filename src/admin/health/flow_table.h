@@ -74,8 +74,8 @@ struct flow_table {
     json_t *taken;            /* {origin: partner}: the ways by which this bridge takes topics */
     struct round_notes notes; /* flow_conditions.c */
     bool has_news;            /* that the store lacks */
-    /* Of the open round. */
-    size_t use_count; /* that it has checked, up to function_uses.cursor */
+    /* The progress of the round of checks that is open. */
+    size_t use_count; /* uses checked so far, up to function_uses.cursor */
     struct flow_link links[RIB_LINKS_MAX];
 };
 
