@@ -686,7 +686,7 @@ paths:
       x-forwarded-by-siblings: true
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/UnshareRequest"}}}}
       responses:
-        "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/UnshareEffect"}}}}
+        "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/UnshareChange"}}}}
         "409": {$ref: "#/components/responses/Failure", description: "the guard refuses it, or too many unshares would hold"}
         default: {$ref: "#/components/responses/Failure"}
 
@@ -3896,10 +3896,9 @@ components:
         author: {type: string, description: "who asks, for the audit"}
 
     UnshareEffect:
-      description: What a change of the unshares alters on this bridge.
+      description: What a change of the unshares would alter on this bridge.
       type: object
-      allOf: [{$ref: "#/components/schemas/Stored"}]
-      required: [links, needs_force, news]
+      required: [links, needs_force]
       properties:
         needs_force: {type: boolean, description: the guard refuses it without `force`}
         links:
@@ -3912,6 +3911,13 @@ components:
               link: {type: string, description: the link's name}
               counts: {type: object, additionalProperties: {type: integer}, description: "as in `/v1/policy/differences`"}
               differences: {type: array, items: {$ref: "#/components/schemas/NameDifference"}, description: "up to 1,000 of each section"}
+
+    UnshareChange:
+      description: An accepted change of the unshares. Only a preview lists its effect.
+      type: object
+      allOf: [{$ref: "#/components/schemas/Stored"}]
+      required: [news]
+      properties:
         news:
           description: the decisions that this bridge did not know
           type: array

@@ -452,7 +452,7 @@ class OtherSettingsTest(SiblingsCase):
         second.ctl("restore ../update --files-only")
         self.assertRegex(second.read("bridge.yaml"), r"(?s)127\.0\.0\.77.*failures: 7")
 
-    def test_a_sibling_learns_the_unshare_for_each_partner_of_a_shared_file(self):
+    def share_math_from_one_file(self):
         us, ap = self.us, self.first_bridge("ap").start()
         self.pair(ap, us, "--import '**' --prefix us.")
         rules = "export:\n  rules:\n    - {id: math, match: {function: 'math.*'}, action: accept}\n"
@@ -461,6 +461,21 @@ class OtherSettingsTest(SiblingsCase):
         self.world.write("us-1/peers/eu.d/ap.yaml", "policy: ap\nlinks: ap\ninclude: common.yaml\n")
         replace(us, "peers/ap.yaml", "ap.d/policy.yaml", "eu.d/ap.yaml")
         us.ctl("reload")
+        return us, rules
+
+    def test_the_guard_of_any_partner_of_a_shared_file_refuses_an_unshare(self):
+        us, _ = self.share_math_from_one_file()
+        for guarded in ("peers/eu.d/ap.yaml", POLICY):
+            us.append(guarded, "guard: {withdraw_max: 0%}\n")
+            us.ctl("reload")
+            self.assertIn("guard.withdraw_max allows", us.ctl("unshare eu --export math.add --yes --shared-file", 1))
+            self.assertEqual(exported(us), {"math.add"})
+            replace(us, guarded, "guard: {withdraw_max: 0%}\n", "")
+        us.ctl("reload")
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes --shared-file"), "(?s)(?=.*no longer crosses to eu).*no longer crosses to ap")
+
+    def test_a_sibling_learns_the_unshare_for_each_partner_of_a_shared_file(self):
+        us, rules = self.share_math_from_one_file()
         (second,) = self.add_siblings("us-2", partners=("ap-1", "eu-1"))
         self.world.write("us-2/peers/eu.d/ap.yaml", f"policy: ap\nlinks: ap\n{rules}")
         second.ctl("reload")

@@ -138,7 +138,13 @@ admin_unshares_merge(struct admin_bridge *admin, const json_t *other, const char
 }
 
 const json_t *
+admin_unshares_find(const struct admin_bridge *admin, const json_t *set, uint32_t link)
+{
+    return find_partner(set, bridge_link_stats(admin->bridge, link).federation);
+}
+
+const json_t *
 admin_unshares_of_link(const struct admin_bridge *admin, uint32_t link)
 {
-    return find_partner(admin->unshares.set, bridge_link_stats(admin->bridge, link).federation);
+    return admin_unshares_find(admin, admin->unshares.set, link);
 }

@@ -30,6 +30,9 @@ bool admin_unshares_merge(struct admin_bridge *admin, const json_t *other, const
 
 /* The unshares of a link's partner; borrowed. NULL: it has none. */
 const json_t *admin_unshares_of_link(const struct admin_bridge *admin, uint32_t link);
+/* The same in a set that need not be the stored one. */
+const json_t *admin_unshares_find(
+    const struct admin_bridge *admin, const json_t *set, uint32_t link);
 
 /* The members of an audit record for a list of unshares_list_news(), as a new object. */
 MUST_CHECK json_t *admin_unshares_describe_news(const json_t *news);

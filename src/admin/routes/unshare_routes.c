@@ -79,43 +79,35 @@ describe_preview(struct span link, const struct overlay_preview *preview)
         admin_policy_describe_counts(counts), "differences", differences);
 }
 
-/* {links, needs_force, news}: what would change if `set` replaced the stored one. NULL: no memory. */
-static json_t *
-preview_set(const struct admin_bridge *admin, const json_t *set)
+/* What `set` would change on a link. `preview` lives in `arena`. false: no memory. */
+static bool
+preview_link(const struct admin_bridge *admin, uint32_t link, const json_t *set,
+    struct arena *arena, struct overlay_preview *preview)
 {
-    json_t *links = json_array();
-    bool is_whole = set != NULL;
-    bool needs_force = false;
-    struct arena arena;
-    struct mem mem;
-    mem_init(&mem, SCRATCH_MEMORY_MAX);
-    arena_init(&arena, &mem);
-    for (uint32_t link = 0; is_whole && admin_bridge_seek_link(admin, &link); link++) {
-        const struct bridge_link_stats stats = bridge_link_stats(admin->bridge, link);
-        const json_t *partner =
-            json_object_getn(set, (const char *)stats.federation.data, stats.federation.size);
-        struct policy_overlay *overlay;
-        struct overlay_preview preview;
-        if (partner == NULL || json_equal(partner, admin_unshares_of_link(admin, link))) {
-            continue;
-        }
-        is_whole = unshares_create_overlay(partner, &mem, &overlay) &&
-                   bridge_preview_overlay(admin->bridge, link, overlay, &arena, &preview);
-        if (is_whole) {
-            needs_force |= preview.needs_force;
-            (void)json_array_append_new(links, describe_preview(stats.name, &preview));
-        }
-        policy_overlay_unref(overlay);
-        arena_reset(&arena);
-    }
-    arena_destroy(&arena);
-    return json_memory_keep(json_pack("{s:o,s:b,s:o}", "links", links, "needs_force", needs_force,
-        "news", is_whole ? unshares_list_news(admin->unshares.set, set) : NULL));
+    struct policy_overlay *overlay;
+    const bool is_done =
+        unshares_create_overlay(admin_unshares_find(admin, set, link), arena->mem, &overlay) &&
+        bridge_preview_overlay(admin->bridge, link, overlay, arena, preview);
+    policy_overlay_unref(overlay);
+    return is_done;
 }
 
-/* The preview of the body's change. NULL: answered with an error. */
+/* Move *link on to one whose unshares differ in `set`. false: there is no further one. */
+static bool
+seek_changed_link(const struct admin_bridge *admin, const json_t *set, uint32_t *link)
+{
+    for (; admin_bridge_seek_link(admin, link); ++*link) {
+        const json_t *partner = admin_unshares_find(admin, set, *link);
+        if (partner != NULL && !json_equal(partner, admin_unshares_of_link(admin, *link))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The stored set with the body's change. NULL: answered with an error. */
 static json_t *
-check_change(const struct admin_bridge *admin, const struct admin_call *call, const json_t *body)
+merge_change(const struct admin_bridge *admin, const struct admin_call *call, const json_t *body)
 {
     const json_t *change = json_object_get(body, "unshares");
     if (!unshares_are_valid(change)) {
@@ -125,49 +117,117 @@ check_change(const struct admin_bridge *admin, const struct admin_call *call, co
     }
     json_t *merged = unshares_merge(admin->unshares.set, change);
     const size_t count = unshares_count_holding(merged);
-    json_t *preview = NULL;
-    if (count > UNSHARES_MAX && count > unshares_count_holding(admin->unshares.set)) {
+    if (merged == NULL) {
+        (void)admin_reply_error(call->response, 500, "no memory");
+    } else if (count > UNSHARES_MAX && count > unshares_count_holding(admin->unshares.set)) {
         (void)admin_reply_error(call->response, 409,
             "too many unshares hold; first reject some of their names in the policy and share "
-            "them, "
-            "or block the partner");
-    } else {
-        preview = preview_set(admin, merged);
-        if (preview == NULL) {
-            (void)admin_reply_error(call->response, 500, "no memory");
-        }
+            "them, or block the partner");
+        json_decref(merged);
+        return NULL;
     }
-    json_decref(merged);
-    return preview;
+    return merged;
+}
+
+struct previewing {
+    struct admin_stream stream;
+    json_t *set;
+    uint32_t link;
+    bool needs_force;
+};
+
+/* Preview one link. */
+static bool
+step(void *state)
+{
+    struct previewing *previewing = state;
+    const struct admin_bridge *admin = previewing->stream.admin;
+    if (!seek_changed_link(admin, previewing->set, &previewing->link)) {
+        return admin_stream_end_list(
+            &previewing->stream, json_pack("{s:b}", "needs_force", previewing->needs_force));
+    }
+    const uint32_t link = previewing->link++;
+    struct overlay_preview preview = {};
+    struct arena arena;
+    struct mem mem;
+    mem_init(&mem, SCRATCH_MEMORY_MAX);
+    arena_init(&arena, &mem);
+    admin_stream_add(&previewing->stream,
+        preview_link(admin, link, previewing->set, &arena, &preview)
+            ? describe_preview(bridge_link_stats(admin->bridge, link).name, &preview)
+            : NULL);
+    previewing->needs_force |= preview.needs_force;
+    arena_destroy(&arena);
+    return true;
+}
+
+static void
+release(void *state)
+{
+    json_decref(((struct previewing *)state)->set);
 }
 
 void
 admin_unshares_serve_preview(void *self, const struct admin_call *call)
 {
     json_t *body = admin_parse(call->request->body);
-    json_t *preview = check_change(self, call, body);
-    if (preview != NULL) {
-        admin_reply_json(call->response, preview);
+    json_t *merged = merge_change(self, call, body);
+    struct previewing *previewing =
+        merged == NULL ? NULL : admin_stream_create(self, call, sizeof(*previewing), step);
+    if (previewing != NULL) {
+        previewing->set = json_incref(merged);
+        previewing->stream.release = release;
+        admin_stream_begin_list(&previewing->stream, json_object(), "links");
     }
+    json_decref(merged);
     json_decref(body);
+}
+
+/* In one step with the change, so only links that have a guard are previewed. false: answered with an error. */
+static bool
+pass_guards(const struct admin_bridge *admin, const struct admin_call *call, const json_t *set)
+{
+    struct overlay_preview preview = {};
+    bool is_whole = true;
+    struct arena arena;
+    struct mem mem;
+    mem_init(&mem, SCRATCH_MEMORY_MAX);
+    arena_init(&arena, &mem);
+    for (uint32_t link = 0;
+         is_whole && !preview.needs_force && seek_changed_link(admin, set, &link); link++) {
+        const struct policy *policy = rib_policy(bridge_rib(admin->bridge), link);
+        is_whole = policy_settings(policy)->withdraw_max_percent == 100 ||
+                   preview_link(admin, link, set, &arena, &preview);
+        arena_reset(&arena);
+    }
+    arena_destroy(&arena);
+    if (!is_whole) {
+        return admin_reply_error(call->response, 500, "no memory");
+    }
+    return !preview.needs_force ||
+           admin_reply_error(call->response, 409,
+               "nothing was changed: more names would vanish than guard.withdraw_max allows; "
+               "--dry-run lists them, and --force passes the guard");
 }
 
 void
 admin_unshares_serve_change(void *self, const struct admin_call *call)
 {
+    struct admin_bridge *admin = self;
     json_t *body = admin_parse(call->request->body);
-    json_t *preview = check_change(self, call, body);
-    if (json_is_true(json_object_get(preview, "needs_force")) &&
-        !json_is_true(json_object_get(body, "force"))) {
-        (void)admin_reply_error(call->response, 409,
-            "nothing was changed: more names would vanish than guard.withdraw_max allows; "
-            "--dry-run lists them, and --force passes the guard");
-    } else if (preview != NULL &&
-               !admin_unshares_merge(self, json_object_get(body, "unshares"), NULL)) {
-        (void)admin_reply_error(call->response, 500, "no memory");
-    } else if (preview != NULL) {
-        admin_reply_json(call->response, json_incref(preview));
+    json_t *merged = merge_change(admin, call, body);
+    if (merged != NULL &&
+        (json_is_true(json_object_get(body, "force")) || pass_guards(admin, call, merged))) {
+        json_t *answer = json_memory_keep(
+            json_pack("{s:o}", "news", unshares_list_news(admin->unshares.set, merged)));
+        if (answer != NULL &&
+            admin_unshares_merge(admin, json_object_get(body, "unshares"), NULL)) {
+            admin_reply_json(call->response, json_incref(answer));
+        } else {
+            (void)admin_reply_error(call->response, 500, "no memory");
+        }
+        json_decref(answer);
     }
-    json_decref(preview);
+    json_decref(merged);
     json_decref(body);
 }

@@ -314,10 +314,13 @@ share_state_store(struct sharing *sharing)
     }
     struct ctl loud = *sharing->bridge;
     loud.quiet = false;
+    /* The change does not depend on the preview, which only lists its effect. */
+    json_t *preview = share_state_preview(sharing);
     json_t *answer = ctl_post(&loud, CHANGE_PATH, describe_request(sharing, sharing->peer->force));
     bool is_done = answer != NULL;
-    share_effect_add(sharing->effect, answer);
+    share_effect_add(sharing->effect, is_done ? preview : NULL);
     json_decref(answer);
+    json_decref(preview);
     sharing->state.is_unsaved = ctl_end_change(&loud, is_done ? APP_OK : APP_FAILED) != APP_OK;
     return is_done;
 }
