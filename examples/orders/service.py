@@ -11,7 +11,11 @@ import sys
 from typing import IO, Any
 
 import outbox
-from mpreg import MPREGClient
+
+try:
+    from mpreg import MPREGClient
+except ImportError:  # MPREG 0.1.0
+    from mpreg.client.pubsub_client import MPREGPubSubExtendedClient as MPREGClient
 
 ATTEMPTS = int(os.environ.get("ATTEMPTS", "10"))  # they take four minutes
 

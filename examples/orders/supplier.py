@@ -5,8 +5,12 @@ import sys
 from typing import Any
 
 import outbox
-from mpreg import MPREGClient
 from mpreg.server import MPREGServer, MPREGSettings
+
+try:
+    from mpreg import MPREGClient
+except ImportError:  # MPREG 0.1.0
+    from mpreg.client.pubsub_client import MPREGPubSubExtendedClient as MPREGClient
 
 CUSTOMERS = {"acme": "acme", "hub/cog": "cog"}  # by the proven caller. Other sites behind the hub are no customers
 PRICES = {"bolt": 3, "nut": 2, "anvil": 900}
