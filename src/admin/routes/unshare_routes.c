@@ -131,7 +131,9 @@ merge_change(const struct admin_bridge *admin, const struct admin_call *call, co
 
 struct previewing {
     struct admin_stream stream;
-    json_t *set;
+    json_t *change;
+    json_t *stored; /* the bridge's set, which another change replaces */
+    json_t *set;    /* both merged */
     uint32_t link;
     bool needs_force;
 };
@@ -142,6 +144,12 @@ step(void *state)
 {
     struct previewing *previewing = state;
     const struct admin_bridge *admin = previewing->stream.admin;
+    if (previewing->stored != admin->unshares.set) {
+        json_decref(previewing->stored);
+        json_decref(previewing->set);
+        previewing->stored = json_incref(admin->unshares.set);
+        previewing->set = unshares_merge(previewing->stored, previewing->change);
+    }
     if (!seek_changed_link(admin, previewing->set, &previewing->link)) {
         return admin_stream_end_list(
             &previewing->stream, json_pack("{s:b}", "needs_force", previewing->needs_force));
@@ -164,7 +172,10 @@ step(void *state)
 static void
 release(void *state)
 {
-    json_decref(((struct previewing *)state)->set);
+    struct previewing *previewing = state;
+    json_decref(previewing->change);
+    json_decref(previewing->stored);
+    json_decref(previewing->set);
 }
 
 void
@@ -175,7 +186,7 @@ admin_unshares_serve_preview(void *self, const struct admin_call *call)
     struct previewing *previewing =
         merged == NULL ? NULL : admin_stream_create(self, call, sizeof(*previewing), step);
     if (previewing != NULL) {
-        previewing->set = json_incref(merged);
+        previewing->change = json_incref(json_object_get(body, "unshares"));
         previewing->stream.release = release;
         admin_stream_begin_list(&previewing->stream, json_object(), "links");
     }
