@@ -115,17 +115,19 @@ share_of(struct question *question, const struct rib_import *import)
     /* This one, and those of its name that the next steps will explain. */
     const struct bridge *bridge = question->admin->bridge;
     const struct span name = identity_name(import->out.identity);
-    const struct rib_import *imports[SHARES_AT_ONCE] = { import };
+    const struct rib_import *imports[SHARES_AT_ONCE];
     uint64_t cursor = question->cursor;
-    shares->route_ids[0] = import->route_id;
-    shares->count = 1;
-    while (shares->count < SHARES_AT_ONCE &&
-           (import = rib_each_import(bridge_rib(bridge), question->link, &cursor)) != NULL) {
-        if (import->state == RIB_IMPORT_CANDIDATE &&
-            span_equal(identity_name(import->out.identity), name)) {
+    shares->count = 0;
+    while (import != NULL && shares->count < SHARES_AT_ONCE) {
+        const bool is_candidate = import->state == RIB_IMPORT_CANDIDATE;
+        if (shares->count == 0 ||
+            (is_candidate && span_equal(identity_name(import->out.identity), name))) {
             shares->route_ids[shares->count] = import->route_id;
             imports[shares->count++] = import;
         }
+        import = is_candidate && import->next_part != NULL
+                     ? import->next_part
+                     : rib_each_import(bridge_rib(bridge), question->link, &cursor);
     }
     bridge_call_shares(bridge, imports, shares->count, shares->items);
     return shares->items[0];
