@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A change is done when all siblings have it: sync and --all over a real sshd, and what is said while siblings differ."""
+import json
 import os
 import shutil
 import signal
@@ -329,6 +330,12 @@ class EmergencyTest(SiblingsCase):
         self.assertIn("Sibling us-2 was not reached: the command ran on another bridge", said)
         self.assertIn("Sibling us-2 cannot be asked, and may still share this", said)
 
+    def test_a_share_that_leads_back_to_this_bridge_leaves_the_sibling_different(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        before = second.read(POLICY)
+        us.shell("mpregctl share eu --export stock.count --yes --all --remote 'cd ../us-1 && mpregctl'", 2)
+        self.assertEqual((us.read(POLICY).count("function: stock.count"), second.read(POLICY)), (1, before))
+
 
 class OtherSettingsTest(SiblingsCase):
     def test_each_variable_that_may_differ_is_named(self):
@@ -473,6 +480,15 @@ class OtherSettingsTest(SiblingsCase):
             replace(us, guarded, "guard: {withdraw_max: 0%}\n", "")
         us.ctl("reload")
         self.assertRegex(us.ctl("unshare eu --export math.add --yes --shared-file"), "(?s)(?=.*no longer crosses to eu).*no longer crosses to ap")
+
+    def test_an_unshare_beside_a_draft_of_a_shared_file_warns_of_the_other_partners(self):
+        us, _ = self.share_math_from_one_file()
+        changes = json.loads(us.shell("mpregctl unshare eu --export math.add --shared-file --dry-run -o json 2>/dev/null"))["changes"]
+        self.assertEqual(sorted((row["link"], row["change"], row["name"]) for row in changes), [("ap", "vanish", "math.add"), ("eu", "vanish", "math.add")])
+        us.append("peers/eu.d/common.yaml", "    - {id: text, match: {function: 'text.*'}, action: accept}\n")
+        self.assertIn("other partners may lack this change", us.ctl("unshare eu --export math.add --yes --shared-file", 2))
+        us.ctl("unshare ap --export math.add --yes")
+        self.assertEqual(exported(us), set())
 
     def test_a_sibling_learns_the_unshare_for_each_partner_of_a_shared_file(self):
         us, rules = self.share_math_from_one_file()

@@ -260,7 +260,7 @@ needs_consent(const struct sharing *sharing)
 
 /* Other commands may edit the files while the question is open. Returns START_AGAIN or APP_FAILED. */
 static int
-ask(const struct sharing *sharing)
+ask(struct sharing *sharing)
 {
     const struct ctl *ctl = sharing->peer->ctl;
     char answer[16] = "";
@@ -421,6 +421,9 @@ describe_edit(const struct sharing *sharing, json_t *output)
         share_warn(sharing, "the policy file is not changed, but the %s holds all the same: %s",
             sharing->peer->ctl->command->name, sharing->obstacle.text);
     }
+    if (share_has_obstacle(sharing) && sharing->allows_others) {
+        share_warn(sharing, "the file's other partners may lack this change; repeat it for each");
+    }
 }
 
 /* A renamed function that was withheld, or listed behind another, shows only when an unshare has freed its name. */
@@ -577,6 +580,7 @@ change(struct sharing *sharing)
     (void)fflush(stdout);
     if (is_dry && has_effect) {
         share_effect_preview(sharing);
+        (void)json_object_set_new(output, "changes", share_effect_list(sharing->effect));
     }
     if (stops && code != APP_FAILED && !sharing->dialog->has_consent) {
         show_use(sharing, period);

@@ -277,8 +277,8 @@ MUST_CHECK json_t *share_effect_list(const json_t *differences);
 /* Print what the command has changed, and the present functions that share has not let cross. */
 void share_effect_print(struct sharing *sharing, const json_t *functions);
 
-/* Have the bridge compare the change, and print on standard error what it would change. */
-void share_effect_preview(const struct sharing *sharing);
+/* Have the bridge compare the change. Adds what it would change to `effect`, and prints that on standard error. */
+void share_effect_preview(struct sharing *sharing);
 
 /* ---- ctl_share_siblings.c ---- */
 

@@ -164,7 +164,7 @@ share_effect_print(struct sharing *sharing, const json_t *functions)
 }
 
 void
-share_effect_preview(const struct sharing *sharing)
+share_effect_preview(struct sharing *sharing)
 {
     if (sharing->bridge == NULL) {
         return;
@@ -177,15 +177,13 @@ share_effect_preview(const struct sharing *sharing)
                               ? ctl_get(sharing->bridge, "/v1/policy/differences", NULL)
                               : NULL;
     (void)ctl_end_change(sharing->bridge, APP_FAILED);
-    json_t *effect = json_object();
-    share_effect_add(effect, stored);
-    share_effect_add(effect, differences);
+    share_effect_add(sharing->effect, stored);
+    share_effect_add(sharing->effect, differences);
     (void)fputs("With this edit:\n", stderr);
-    print_changes(sharing, effect, true, stderr);
+    print_changes(sharing, sharing->effect, true, stderr);
     if (ctl_flag(stored, "needs_force") || ctl_flag(differences, "needs_force")) {
         (void)fputs(CTL_POLICY_NEEDS_FORCE, stderr);
     }
-    json_decref(effect);
     json_decref(differences);
     json_decref(policy);
     json_decref(stored);

@@ -688,7 +688,7 @@ add_silences(const struct sharing *sharing)
 {
     if (json_object_size(sharing->silences) > UNSHARE_SILENCES_MAX) {
         share_warn(sharing,
-            "%zu names are too many to silence; acknowledge their alert, see mpregctl alerts",
+            "%zu silences would be too many; acknowledge the alert instead, see mpregctl alerts",
             json_object_size(sharing->silences));
         return;
     }
