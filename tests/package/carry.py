@@ -40,7 +40,7 @@ def carry_a_call_and_a_kept_publication(machine: Machine, etc: str = "/etc/mpreg
     machine.type(f"cd {etc} && install -m 644 us/authority/ca.pem eu/us-ca.pem && install -m 644 eu/authority/ca.pem us/eu-ca.pem")
     machine.type("systemctl start mpreg-node@us mpreg-node@eu mpreg-bridge@eu mpreg-bridge@us")
     machine.await_output(f"{eu} call us.hello", '"hello"')
-    machine.type(f"{eu} subscribe 'orders.*' >received 2>&1 &")
+    machine.type(f"{eu} subscribe --take-backlog 'orders.*' >received 2>&1 &")
     machine.await_output(f"{us} publish orders.live 1; cat received", "orders.live")
 
     # This one is published while the importer is away, and must also survive the exporter's restart.
