@@ -11,6 +11,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "base/mem.h"
 #include "base/span.h"
@@ -77,14 +78,13 @@ buf_add_inline(struct buf *buf, struct span bytes)
     }
 }
 
-/* Write the low `size` bytes of `value` in big-endian order. Returns the position behind them. */
+/* Write the low `size` bytes of `value`, 1 to 8, in big-endian order. Returns the position behind them. */
 static ALWAYS_INLINE uint8_t *
 buf_store(uint8_t *place, uint64_t value, size_t size)
 {
-#pragma GCC unroll 8
-    for (size_t i = 0; i < size; i++) {
-        place[i] = (uint8_t)(value >> (8 * (size - 1 - i)));
-    }
+    value <<= 8 * (sizeof(value) - size);
+    value = __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? value : __builtin_bswap64(value);
+    memcpy(place, &value, size);
     return place + size;
 }
 
