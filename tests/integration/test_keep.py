@@ -831,7 +831,12 @@ class KeepTest(unittest.TestCase):
         def pass_on(numbers):
             for number in numbers:
                 pubsub.publish(self.world.us[0], "orders.new", number, message_id=f"id-{number}")
-            await_that("each has arrived once", lambda: output.read_text().split() == list(map(str, range(numbers.stop))), 90)
+            await_that("the last one has arrived", lambda: str(numbers[-1]) in output.read_text().split(), 90)
+            self.assertEqual(output.read_text().split(), list(map(str, range(numbers.stop))))
+
+        def is_idle():
+            with contextlib.closing(sqlite3.connect(output.with_name("inbox.db"))) as inbox:
+                return not inbox.execute("SELECT 1 FROM inbox WHERE done = 0").fetchall()
 
         self.begin(servers=True)
         code = (pathlib.Path(__file__).parents[2] / "docs/tasks/keep-publications.md").read_text().split("```python")[1].split("```")[0]
@@ -840,6 +845,7 @@ class KeepTest(unittest.TestCase):
         output = pathlib.Path(self.world.path("processed"))
         first = start()
         pass_on(range(10))
+        await_that("the subscriber has noted its work, which it would repeat otherwise", is_idle)
         first.terminate()
         first.wait()
         start()
