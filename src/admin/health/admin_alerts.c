@@ -38,9 +38,10 @@ report_limit(struct admin_bridge *admin, const struct config_alert *rule, struct
     measured.link = measured.alert_subject = link;
     measured.rule = rule;
     if (measured.kind == FINDING_FAILURES) {
-        ledger_findings_blame_sum(admin, &measured);
+        ledger_findings_report_sum(admin, measured);
+    } else {
+        findings_report(admin, &measured);
     }
-    findings_report(admin, &measured);
 }
 
 static void

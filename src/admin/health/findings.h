@@ -532,8 +532,8 @@ bool findings_is_backlog_unread(const struct admin_link *link, const struct back
 void findings_check_backlog_files(struct admin_bridge *admin);
 void findings_check_records(struct admin_bridge *admin, struct now now);
 void ledger_findings_evaluate(struct admin_state *state, struct now now);
-/* Give `failures` the party of its link's last refusal. Refusals that are usual for their function have no other finding. */
-void ledger_findings_blame_sum(struct admin_bridge *admin, struct finding *sum);
+/* Report `failures` with the party of its link's last refusal. Refusals that are usual for their function have no other finding. */
+void ledger_findings_report_sum(struct admin_bridge *admin, struct finding sum);
 
 /* Report a clock that differs by more than 5 s. `about` has the subject and the link, and for a sibling its name as `party_link`; `whose` follows "the clock of". */
 void findings_report_clock(

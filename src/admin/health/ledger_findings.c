@@ -793,26 +793,27 @@ find_last_refusal(struct draft *draft, struct admin_state *state, struct span li
 }
 
 void
-ledger_findings_blame_sum(struct admin_bridge *admin, struct finding *sum)
+ledger_findings_report_sum(struct admin_bridge *admin, struct finding sum)
 {
     /* Each search walks all rows, so an outage of many links must not cause one for each. */
     size_t count = 0;
     for (size_t i = 0; i < FINDING_SEVERITY_COUNT; i++) {
-        count += admin->alerts.findings.next.counts[sum->kind][i];
+        count += admin->alerts.findings.next.counts[sum.kind][i];
     }
     struct draft draft;
     const struct ledger_error *error = admin->state != NULL && count < FINDINGS_OF_KIND_MAX
-                                           ? find_last_refusal(&draft, admin->state, sum->link)
+                                           ? find_last_refusal(&draft, admin->state, sum.link)
                                            : NULL;
     if (error != NULL) {
         /* The notes of the function's own finding must stay as they are. */
-        draft.finding.subject = sum->subject;
+        draft.finding.subject = sum.subject;
         blame_error(&draft, error);
-        sum->party = draft.finding.party;
-        sum->party_link = draft.finding.party_link;
-        sum->party_federation = draft.finding.party_federation;
-        sum->origin = draft.finding.origin;
+        sum.party = draft.finding.party;
+        sum.party_link = draft.finding.party_link;
+        sum.party_federation = draft.finding.party_federation;
+        sum.origin = draft.finding.origin;
     }
+    findings_report(admin, &sum);
 }
 
 /* ---- Rounds ---- */
