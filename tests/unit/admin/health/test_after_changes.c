@@ -87,11 +87,8 @@ watch_calls(int seconds)
     }
 }
 
-/*
- * Row 0 has one refusal, which only the link's sum reports. Row 1 has enough for a finding of the function. In row 2 they are those
- * of a previous process, so the new one neither waits for further refusals nor blames its own start.
- */
-TEST_LOOP(the_refusals_of_an_outage_have_stopped_once_the_link_is_back, 0, 3)
+static void
+use_function_under_a_rule_for_failures(void)
 {
     static struct config_alert rule = { .name = "failures",
         .when = CONDITION_FAILURES,
@@ -109,6 +106,27 @@ TEST_LOOP(the_refusals_of_an_outage_have_stopped_once_the_link_is_back, 0, 3)
     admin.admin.source.stats = count_nothing;
     admin_bridge_note_history(&admin, rig.now.mono);
     use_function("a.f");
+}
+
+TEST(the_failures_of_a_link_name_the_federation_behind_the_hub)
+{
+    use_function_under_a_rule_for_failures();
+    cut(AP, HUB);
+    for (int i = 0; i < 30; i++) {
+        (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+        watch_calls(1);
+    }
+    ck_assert_str_eq(finding_decode(find_finding("failures")).party_federation, "ap");
+    admin_history_free(&admin.history);
+}
+
+/*
+ * Row 0 has one refusal, which only the link's sum reports. Row 1 has enough for a finding of the function. In row 2 they are those
+ * of a previous process, so the new one neither waits for further refusals nor blames its own start.
+ */
+TEST_LOOP(the_refusals_of_an_outage_have_stopped_once_the_link_is_back, 0, 3)
+{
+    use_function_under_a_rule_for_failures();
     cut(US, HUB);
     watch_calls(10);
     for (int i = 0; i < (_i == 0 ? 1 : 20); i++) {
