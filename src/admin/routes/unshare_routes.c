@@ -79,7 +79,7 @@ describe_preview(struct span link, const struct overlay_preview *preview)
         admin_policy_describe_counts(counts), "differences", differences);
 }
 
-/* What `set` would change on a link. `preview` lives in `arena`. false: no memory. */
+/* Compare a link's names under the stored unshares and under `set`. `preview` lives in `arena`. false: no memory. */
 static bool
 preview_link(const struct admin_bridge *admin, uint32_t link, const json_t *set,
     struct arena *arena, struct overlay_preview *preview)
@@ -133,7 +133,7 @@ struct previewing {
     struct admin_stream stream;
     json_t *change;
     json_t *stored; /* the bridge's set, which another change replaces */
-    json_t *set;    /* both merged */
+    json_t *set;    /* `stored` with `change` */
     uint32_t link;
     bool needs_force;
 };
@@ -194,7 +194,10 @@ admin_unshares_serve_preview(void *self, const struct admin_call *call)
     json_decref(body);
 }
 
-/* In one step with the change, so only links that have a guard are previewed. false: answered with an error. */
+/*
+ * Check `set` against the guards of its links. Links without a guard are skipped, since this holds the event loop.
+ * false: answered with an error.
+ */
 static bool
 pass_guards(const struct admin_bridge *admin, const struct admin_call *call, const json_t *set)
 {
